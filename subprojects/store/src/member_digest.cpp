@@ -84,6 +84,10 @@ std::string encode_digest(const digest_frame& frame) {
     out.u32(digest.services->single);
     out.u32(digest.services->running);
   }
+  if (digest.capacity != space::capacity{}) {
+    out.u64(digest.capacity.memory);
+    out.u64(digest.capacity.disk);
+  }
   return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
 }
 
@@ -126,6 +130,8 @@ std::optional<digest_frame> decode_digest(std::string_view bytes) {
   }
   if ((flags & 128U) != 0)
     digest.services = service_counts{in.u32(), in.u32(), in.u32()};
+  if (in.remaining() >= 2 * sizeof(std::uint64_t))
+    digest.capacity = {in.u64(), in.u64()};
   const auto printable = [](char c) { return c >= ' ' && c <= '~'; };
   if (!in.ok() || !std::all_of(digest.version.begin(), digest.version.end(), printable))
     return std::nullopt;

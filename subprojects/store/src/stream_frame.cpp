@@ -146,6 +146,9 @@ void each_stream_field(Frame& f, Field field) {
     field.flag(f.force);
   } else if constexpr (std::is_same_v<kind, stream::held>) {
     field.digest(f.what);
+  } else if constexpr (std::is_same_v<kind, stream::capacity>) {
+    field.fixed(f.memory);
+    field.fixed(f.disk);
   } else {
     each_source_field(f, field);
   }

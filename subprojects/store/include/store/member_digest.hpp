@@ -21,6 +21,7 @@
 //   u32   faults, and
 //   u32   unstable, only with flag 6
 //   u32   services: defined, single and running (service_counts), only with flag 7
+//   u64   capacity: memory and disk, only if known
 //
 // A later version may add bytes behind these; they are skipped. The codec is pure and fuzzed.
 // Requirements: C-22.
@@ -28,6 +29,7 @@
 
 #include "store/duty_types.hpp"
 #include "store/service_status.hpp"
+#include "store/space/capacity.hpp"
 
 #ifndef HOLDFAST_NO_TRANSITIVE_TABLES
 #include "store/duties.hpp"
@@ -77,6 +79,7 @@ struct member_digest {
   part_set faults;           ///< empty from releases before 0.4.0; see faulty_parts()
   part_set unstable;         ///< parts that work now, but were faulty or crashed repeatedly just before
   std::optional<service_counts> services{}; ///< nothing from releases before 0.4.0
+  space::capacity capacity{};
   bool operator==(const member_digest&) const = default;
 
   /// `faults`, or what the other fields say about them.

@@ -4,6 +4,7 @@
 
 #include "store/duty_types.hpp"
 #include "store/service_status.hpp"
+#include "store/space/report.hpp"
 #include "store/virtual_ip.hpp"
 
 #ifndef HOLDFAST_NO_TRANSITIVE_TABLES
@@ -413,6 +414,7 @@ struct member_health {
   std::string vote_waits{};
   std::optional<api_health> api{};
   std::optional<health_trends> trends{};
+  std::optional<space::report> space_use{};
 
   static void fields(auto& self, auto&& map) {
     map("ConsensusID", self.consensus_id, "Name", self.name, "TimeMs", self.time_ms, "Kernel", self.kernel);
@@ -430,6 +432,8 @@ struct member_health {
     map("Files", self.files, "Members", self.members, "Refused", self.refused, "Trends", self.trends);
     map("Timing", self.timing, "Errors", self.errors, "Links", self.links, "Actors", self.actors);
     map("Vip", self.vip);
+    if (!std::is_const_v<std::remove_reference_t<decltype(self)>> || self.space_use)
+      map("Space", self.space_use);
   }
 
   [[nodiscard]] bool is_unresponsive(part actor) const {

@@ -27,6 +27,7 @@ struct prefix_table {
   object_map objects;
   msg::revision last_change;
   std::uint64_t sum = 0; ///< of msg::number_of() over the objects; derived, so in no snapshot and no hash
+  std::uint64_t memory = 0; ///< bytes, estimated by store/space/footprint.hpp; derived
 };
 using prefix_map = pmap::map<pmap::shared_string, prefix_table>;
 
@@ -68,6 +69,8 @@ struct store_state {
   std::uint64_t generation = 0; ///< of the last compact entry
   prefix_table terms{};         ///< see store/derived/term_index.hpp
   std::uint64_t lineage = 0;    ///< see object_view::lineage(); not replicated
+  std::uint64_t memory = 0;     ///< the sum over `prefixes`
+  std::uint64_t text_bytes = 0; ///< of all keys and objects; derived
 
   [[nodiscard]] const prefix_table* find_prefix(std::string_view prefix) const {
     return prefixes.find(prefix);

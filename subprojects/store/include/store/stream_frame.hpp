@@ -16,6 +16,7 @@
 //  34 ack      epoch, u64 on disk ++, u64 applied ++, u64 files ++
 //  35 take     epoch, bool force
 //  36 held     32 bytes SHA-256
+//  37 capacity u64 memory ++, u64 disk ++; only with a log of capacity_format or later
 //
 // Reading is bounded, and accepts one encoding of a frame only. Pure; any thread. Requirements: SYN-06, PRE-03.
 #pragma once
@@ -35,6 +36,8 @@
 namespace holdfast::msg {
 
 inline constexpr std::uint8_t stream_version = 1;
+/// The log format that proves that the source reads stream::capacity.
+inline constexpr std::uint32_t capacity_format = 5;
 /// Longest message of a stream: one entry of the largest size, and room for the rest.
 inline constexpr std::size_t most_stream_message = std::size_t{9} << 20;
 /// Longest piece of a base file.
@@ -152,12 +155,18 @@ struct held {
   static constexpr std::uint8_t type = 36;
   blob_id what;
 };
+/// See space::capacity.
+struct capacity {
+  static constexpr std::uint8_t type = 37;
+  std::uint64_t memory = 0;
+  std::uint64_t disk = 0;
+};
 
 } // namespace stream
 
 using stream_frame = std::variant<stream::welcome, stream::base, stream::piece, stream::entries, stream::live,
                                   stream::beat, stream::yield, stream::bye, stream::fetch, stream::hello,
-                                  stream::ack, stream::take, stream::held>;
+                                  stream::ack, stream::take, stream::held, stream::capacity>;
 
 [[nodiscard]] std::string encode_stream(const stream_frame& frame);
 /// Nothing for what is no frame, of an unknown type, or longer than most_stream_message.

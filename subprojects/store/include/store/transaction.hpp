@@ -89,6 +89,7 @@ struct transaction {
   stored_answer answer;             ///< kept only with an idempotency key
   proposal_id proposal = 0;         ///< by which later transactions may expect its revision; not encoded
   mutable kept_encoding encoding{}; ///< see encode_ahead() in store/transaction_codec.hpp
+  bool by_agent = false;            ///< a machine or discovery token asked for it; not encoded
 };
 
 using transaction_ptr = std::shared_ptr<const transaction>;
@@ -108,6 +109,7 @@ struct write_result {
   std::size_t failed_precondition = 0; ///< position, when status is conflict
   stored_answer answer;                ///< when status is repeated
   std::string reason;                  ///< for people, when status is not_done, unknown or overloaded
+  bool no_space = false;               ///< with not_done: it would exceed the limit on stored data
 };
 
 } // namespace holdfast::msg
