@@ -246,6 +246,8 @@ public:
   status abandon_install(std::unique_ptr<base_receiver> receiver);
   /// Sets aside the generations before the previous one (renames, quick). Call after commit_base.
   status drop_old_generations();
+  /// The same including the previous one, for a disk that has no room for it. A reader that lags then needs base().
+  status drop_previous_generation();
   /// One small step of giving the set-aside files' space back; true while there is more to do.
   result<bool> reclaim_step();
 
@@ -276,6 +278,7 @@ private:
   status remove_durably(const std::string& name);
   status rename_durably(const std::string& from, const std::string& to);
   status set_aside(const std::string& name);
+  status drop_before(generation keep);
   status set_aside_everything();
   status add_next_log();
   status adopt_install(const base_info& info, std::unique_ptr<log_file> fresh);
