@@ -4,6 +4,7 @@
 #include "store/delta/transaction_delta.hpp"
 #include "store/derived/outline.hpp"
 #include "store/derived/term_index.hpp"
+#include "store/space/footprint.hpp"
 #include "store/state_hash.hpp"
 
 #include <algorithm>
@@ -64,6 +65,7 @@ void put_object(store_state& state, msg::mutation& m, std::uint64_t index, const
   msg::object_ref* slot = table->objects.find_for_update(m.key, index);
   auto made = msg::outlined_record(*m.json, msg::revision{index}, slot == nullptr ? nullptr : slot->get());
   table->sum += msg::number_of(*made);
+  space::count_record(state, table->memory, m.key, *made);
   auto& digest = state.digest;
   const std::uint64_t added = object_hash(m.prefix, m.key, *made);
   digest.contents += added;
@@ -73,6 +75,7 @@ void put_object(store_state& state, msg::mutation& m, std::uint64_t index, const
     digest.contents -= removed;
     digest.commands = chain(digest.commands, removed);
     table->sum -= msg::number_of(**slot);
+    space::discount_record(state, table->memory, m.key, **slot);
     msg::object_ref original = std::exchange(*slot, made);
     update_terms(state, m.prefix, m.key, original.get(), made.get());
     result.changes.push_back(
@@ -101,6 +104,7 @@ void remove_object(store_state& state, msg::mutation& m, std::uint64_t index, co
   prefix_table* table = state.prefixes.find_for_update(m.prefix);
   table->objects.erase(m.key);
   table->sum -= msg::number_of(*original);
+  space::discount_record(state, table->memory, m.key, *original);
   table->last_change = msg::revision{index};
   --state.objects;
   update_terms(state, m.prefix, m.key, original.get(), nullptr);

@@ -3,6 +3,7 @@
 #include "store/derived/outline.hpp"
 #include "store/derived/term_index.hpp"
 #include "store/snapshot_format.hpp"
+#include "store/space/footprint.hpp"
 #include "store/state_hash.hpp"
 
 #include <algorithm>
@@ -36,6 +37,7 @@ struct snapshot_reader::parser {
   std::string table_name;
   msg::revision table_change;
   std::uint64_t table_sum = 0;
+  std::uint64_t table_memory = 0;
   pmap::map_builder<pmap::shared_string, prefix_table> tables;
   pmap::map_builder<pmap::shared_string, msg::object_ref> objects;
   pmap::map_builder<std::uint64_t, remembered_ptr> answers;
@@ -117,7 +119,7 @@ bool snapshot_reader::parser::table(wire_reader& r) {
 }
 
 bool snapshot_reader::parser::close_table() {
-  prefix_table table{objects.finish(), table_change, std::exchange(table_sum, 0)};
+  prefix_table table{objects.finish(), table_change, std::exchange(table_sum, 0), std::exchange(table_memory, 0)};
   state.objects += table.objects.size();
   if (!tables.append(pmap::shared_string{table_name}, std::move(table)))
     return fail("the prefixes are out of order");
@@ -138,6 +140,7 @@ bool snapshot_reader::parser::object(wire_reader& r) {
   auto made = msg::outlined_record(json, rev);
   update_terms(state, table_name, key, nullptr, made.get());
   table_sum += msg::number_of(*made);
+  space::count_record(state, table_memory, key, *made);
   contents += object_hash(table_name, key, *made);
   if (!objects.append(pmap::shared_string{key}, std::move(made)))
     return fail("the objects are out of order");

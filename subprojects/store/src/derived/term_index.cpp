@@ -1,5 +1,7 @@
 #include "store/derived/term_index.hpp"
 
+#include "store/space/footprint.hpp"
+
 #include <algorithm>
 
 namespace holdfast::replay {
@@ -25,12 +27,19 @@ void update_terms(store_state& state, std::string_view prefix, std::string_view 
     return;
   const auto old_terms = before ? indexer->terms(*before) : std::vector<std::string>();
   const auto new_terms = after ? indexer->terms(*after) : std::vector<std::string>();
-  for (const auto& term : old_terms)
+  auto& index = state.terms;
+  for (const auto& term : old_terms) {
+    const auto size = index.objects.size();
     if (std::ranges::count(new_terms, term) == 0)
-      state.terms.objects.erase(term + std::string(key));
-  for (const auto& term : new_terms)
+      index.objects.erase(term + std::string(key));
+    index.memory -= (size - index.objects.size()) * space::entry_memory(term.size() + key.size());
+  }
+  for (const auto& term : new_terms) {
+    const auto size = index.objects.size();
     if (std::ranges::count(old_terms, term) == 0)
-      state.terms.objects.insert_or_assign(pmap::shared_string{term + std::string(key)}, nullptr);
+      index.objects.insert_or_assign(pmap::shared_string{term + std::string(key)}, nullptr);
+    index.memory += (index.objects.size() - size) * space::entry_memory(term.size() + key.size());
+  }
 }
 
 } // namespace holdfast::replay
