@@ -25,6 +25,7 @@
 #include "messages/links.hpp"
 #include "messages/standby.hpp"
 #include "messages/vip.hpp"
+#include "store/space/capacity.hpp"
 #include "store/view_slot.hpp"
 #include "util/fatal.hpp"
 
@@ -69,6 +70,7 @@ struct consensus_config {
   std::shared_ptr<role_memory> memory = std::make_shared<role_memory>();
   msg::vip_clients_actor clients{}; ///< outlives restarts; may be null
   std::shared_ptr<runtime::group_snapshot> snapshot = std::make_shared<runtime::group_snapshot>();
+  space::tracker_ptr tracker{};
 };
 
 using flush_atom = caf::atom_constant<caf::atom("flush")>;
@@ -176,6 +178,7 @@ private:
   /// How long that follower has recently taken to store an entry, if that is slow; otherwise zero. Nil: the slowest voter.
   [[nodiscard]] raft::duration slow_write_time(raft::node_id follower) const;
   [[nodiscard]] bool lacks_space_for_writes() const;
+  void share_capacities();
   [[nodiscard]] std::uint64_t unheard_members() const;
 
   consensus_config config_;

@@ -3,6 +3,7 @@
 // Requirements: C-22, PRE-12.
 #include "actors/consensus/consensus_actor.hpp"
 
+#include "actors/runtime/shared/space_tracker.hpp"
 #include "util/log_line.hpp"
 
 #include <algorithm>
@@ -35,6 +36,7 @@ bool is_news(msg::member_digest now, const msg::member_digest& told) {
   now.sync_p99_us = told.sync_p99_us;
   now.loop_late_us = told.loop_late_us;
   now.disk_free = told.disk_free;
+  now.capacity = told.capacity;
   return now != told;
 }
 
@@ -98,6 +100,7 @@ void consensus_impl::examine() {
   own_.services = msg::count_services(host_.services);
   own_.version = config_.version;
   own_.low_space = low_space_;
+  share_capacities();
   own_.unheard = unheard_members();
   const bool unreached = at < unreached_until_ && unreached_ == active_node() && !follows_silence();
   own_.unreached_term = unreached ? core_->term().value : 0;
@@ -295,6 +298,20 @@ raft::duration consensus_impl::slow_write_time(raft::node_id follower) const {
       most = std::max(most, peer.latency);
   }
   return most > config_.limits.slow_write_limit() ? most : raft::duration{0};
+}
+
+void consensus_impl::share_capacities() {
+  if (!config_.tracker)
+    return;
+  own_.capacity = config_.tracker->own();
+  std::vector<space::peer> responding;
+  std::size_t voters = 0;
+  for (const auto& member : core_->members().members) {
+    voters += member.voter ? 1 : 0;
+    if (const auto* digest = digests_.of(member.id, now()))
+      responding.push_back({member.voter ? space::peer_role::voter : space::peer_role::observer, digest->capacity});
+  }
+  config_.tracker->set_members(std::move(responding), voters / 2 + 1);
 }
 
 /// Writes must stop before they use up the reserves that a majority needs for deletions.

@@ -11,6 +11,7 @@
 #include "messages/standby.hpp"
 #include "net/tls/tls_context.hpp"
 #include "store/ha_state.hpp"
+#include "store/space/capacity.hpp"
 
 #include <boost/asio/any_io_executor.hpp>
 
@@ -67,6 +68,7 @@ struct standby_config {
     caf::anon_send(node, msg::renew_atom::value,
                    std::make_shared<const msg::restart_plan>(msg::restart_plan{std::move(plan)}));
   }
+  space::tracker_ptr tracker{};
 };
 
 } // namespace holdfast::standby

@@ -9,6 +9,7 @@
 #include "actors/standby/sink/sink_plan.hpp"
 #include "actors/standby/sink/source_link.hpp"
 #include "messages/standby.hpp"
+#include "store/space/capacity.hpp"
 #include "util/fatal.hpp"
 
 #include <boost/asio/any_io_executor.hpp>
@@ -47,6 +48,7 @@ struct sink_config {
   /// Fetches the content that entries name from the source. Null: nobody waits for content, and none is promised.
   msg::following_files_actor files{};
   std::shared_ptr<runtime::group_snapshot> snapshot = std::make_shared<runtime::group_snapshot>();
+  space::tracker_ptr tracker{};
 };
 
 /// The public interface and what the actor says to itself: a frame came, or the connection is gone and why.

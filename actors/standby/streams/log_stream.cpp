@@ -1,5 +1,6 @@
 #include "actors/standby/streams/log_stream.hpp"
 
+#include "actors/runtime/shared/space_tracker.hpp"
 #include "net/http/stream_socket.hpp"
 #include "store/cluster_records.hpp"
 #include "util/json_text.hpp"
@@ -220,6 +221,12 @@ bool log_stream::on_frame(const msg::stream_frame& frame) {
     told_.on_held(*this, content->what);
     return true;
   }
+  if (const auto* told = std::get_if<msg::stream::capacity>(&frame)) {
+    const auto role = counted_ ? space::peer_role::standby : space::peer_role::observer;
+    if (config_.tracker && !replaced_ && hello_.purpose != msg::stream_purpose::backup)
+      config_.tracker->set_standby(node_, space::peer{role, {told->memory, told->disk}});
+    return true;
+  }
   if (!std::holds_alternative<msg::stream::bye>(frame))
     end(msg::bye_code::removed, "a consumer may send only acks, take and held");
   return false;
@@ -317,6 +324,8 @@ void log_stream::finish() {
     else
       shown->state = msg::sync_state::connecting;
   }
+  if (config_.tracker && !replaced_)
+    config_.tracker->set_standby(node_, std::nullopt);
   told_.on_end(*this);
   offer_->ended();
   if (!facts_.closed)
