@@ -4,8 +4,36 @@
 
 namespace holdfast::replay {
 
+namespace {
+
+/// A snapshot that does not fit blocks all later ones, which would be smaller after deletions.
+bool next_snapshot_fits(const log_facts& facts) {
+  const auto needed = facts.last_snapshot_bytes + facts.written_bytes() + facts.next_snapshot_bytes;
+  return needed <= facts.room.binding.disk;
+}
+
+/// Two cuts in a row leave two current snapshots and nothing else, so this cannot stay true.
+bool is_short_of_space(const log_facts& facts) {
+  const auto garbage = space::saturating_sub(facts.wal_bytes, 2 * facts.next_snapshot_bytes + 3 * space::mib);
+  if (facts.written_bytes() > facts.allowance() || garbage > 2 * facts.allowance())
+    return true;
+  // After a large deletion, files and other programs should get the space.
+  return facts.idle && !facts.snapshot_being_sent && facts.wal_bytes > facts.room.smallest.disk / 8 &&
+         garbage > 8 * facts.next_snapshot_bytes;
+}
+
+} // namespace
+
+std::uint64_t log_facts::allowance() const {
+  return space::log_allowance(room.smallest.disk, std::max(last_snapshot_bytes, next_snapshot_bytes));
+}
+
 compaction_decision decide_compaction(const log_facts& facts, const compaction_limits& limits) {
-  if (facts.cut_pending || (facts.log_entries == 0 && !facts.clear_texts_due))
+  if (facts.cut_pending || !next_snapshot_fits(facts))
+    return compaction_decision::wait;
+  if (is_short_of_space(facts))
+    return compaction_decision::cut_for_space;
+  if (facts.log_entries == 0 && !facts.clear_texts_due)
     return compaction_decision::wait;
   if (facts.log_bytes > std::max(limits.hard_bytes, limits.hard_ratio * facts.last_snapshot_bytes))
     return compaction_decision::cut_for_hard_limit;

@@ -4,6 +4,8 @@
 // work of writing the log. The two upper limits grow with a large state for the same reason. Secrets that stand in old files in the clear are a reason of their own. Pure.
 #pragma once
 
+#include "store/space/policy.hpp"
+
 #include <cstdint>
 
 namespace holdfast::replay {
@@ -29,6 +31,15 @@ struct log_facts {
   bool cut_pending = false;         ///< a compact entry is proposed or its base is still being written
   bool snapshot_being_sent = false; ///< a member is being fed the current base
   bool clear_texts_due = false;     ///< the log's files hold secrets in the clear, and have for long enough
+  std::uint64_t rebuilt_bytes = 0;  ///< the part of log_bytes that stands for work, and is not on disk
+  std::uint64_t next_snapshot_bytes = 0; ///< an upper bound
+  std::uint64_t wal_bytes = 0;           ///< of both generations
+  space::plan room{};
+  bool idle = false; ///< hardly anything was written for some seconds
+
+  [[nodiscard]] std::uint64_t written_bytes() const { return log_bytes - rebuilt_bytes; }
+  /// Of written_bytes().
+  [[nodiscard]] std::uint64_t allowance() const;
 };
 
 enum class compaction_decision : std::uint8_t {
@@ -37,6 +48,7 @@ enum class compaction_decision : std::uint8_t {
   cut_for_entries,
   cut_for_hard_limit,
   cut_for_clear_texts,
+  cut_for_space,
 };
 
 [[nodiscard]] compaction_decision decide_compaction(const log_facts& facts,

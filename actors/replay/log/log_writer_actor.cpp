@@ -123,6 +123,7 @@ void log_writer_impl::open() {
   for (const auto& note : opened.notes)
     msg::log_line("log_recovered").with("note", note).warn();
   disk_ = std::move(opened.disk);
+  measure_disk();
   if (config_.gate) // before the store can be read: by the ceiling other threads tell whether it is whole
     config_.gate->raise_ceiling(opened.found->commit.value);
   send(replay_, msg::recovered_atom::value, opened.found->commit.value);
@@ -181,6 +182,7 @@ void log_writer_impl::flush() {
 }
 
 void log_writer_impl::watch_space() {
+  measure_disk();
   check_space();
   if (low_space_.empty() && !full_since_)
     config_.reserve->refill();
@@ -189,9 +191,14 @@ void log_writer_impl::watch_space() {
 
 void log_writer_impl::check_space() {
   auto shortage = short_of_space();
+  if (!shortage.empty()) {
+    make_room(2 * config_.free_floor, !awaited_.empty());
+    shortage = short_of_space();
+  }
   if (shortage.empty() == low_space_.empty())
     return;
   low_space_ = std::move(shortage);
+  measure_disk();
   if (full_since_)
     return;
   if (low_space_.empty())
@@ -272,6 +279,7 @@ std::string log_writer_impl::short_of_space() {
 }
 
 void log_writer_impl::met_full_disk(const std::string& what) {
+  make_room(2 * config_.free_floor, true);
   const auto now = clock().now();
   if (!full_since_) {
     full_since_ = now;

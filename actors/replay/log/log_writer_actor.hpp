@@ -19,6 +19,7 @@
 #include "actors/runtime/shared/apply_gate.hpp"
 #include "actors/runtime/time_histogram.hpp"
 #include "messages/standby.hpp"
+#include "store/space/capacity.hpp"
 
 #include <atomic>
 #include <chrono>
@@ -72,6 +73,7 @@ struct log_writer_config {
   msg::apply_gate_ptr gate;
   /// With a reserve, the log goes on below `free_floor` so that deletions work, and consensus is told that space is low.
   std::shared_ptr<log_reserve> reserve;
+  space::tracker_ptr tracker{};
 };
 
 using flush_atom = caf::atom_constant<caf::atom("flush")>;
@@ -131,6 +133,8 @@ private:
   void throw_away(std::unique_ptr<wal::base_writer> writer);
   void base_written(snapshot_job& job);
   void reclaim();
+  void make_room(std::uint64_t wanted, bool drop_previous);
+  void measure_disk() const;
   void read_log(const raft::log_read& wanted);
   void send_chunk(const raft::snapshot_meta& meta, std::uint64_t offset, std::uint64_t length,
                   const msg::peer_actor& peer);

@@ -1,6 +1,7 @@
 // The half of log_writer that deals with bases: written at a cut, sent to a member, received from one.
 #include "actors/replay/log/log_writer_actor.hpp"
 
+#include "actors/runtime/shared/space_tracker.hpp"
 #include "actors/runtime/spawn_function.hpp"
 #include "util/log_line.hpp"
 
@@ -41,6 +42,9 @@ void log_writer_impl::begin_next_base() {
   if (!cut)
     return;
   const auto& next = awaited_.front();
+  make_room(space::footprint_of(next.state->state(), 0).snapshot + config_.free_floor, true);
+  if (dead_)
+    return;
   if (config_.free_bytes && config_.free_bytes() < next.room_wanted)
     return try_base_later();
   auto writer = disk_->log().begin_base(cut->gen);
@@ -131,6 +135,7 @@ void log_writer_impl::base_written(snapshot_job& job) {
       .with("index", info.index.value)
       .with("bytes", base.file_bytes)
       .info();
+  measure_disk();
   send(replay_, msg::snapshot_atom::value, base.index.value, base.file_bytes);
   if (auto snapshot = disk_->snapshot_to_send())
     send(consensus_, msg::snapshot_atom::value, *snapshot);
@@ -147,6 +152,30 @@ void log_writer_impl::reclaim() {
     return die(msg::exit_code::log_io, more.failure().what, "check the disk");
   if (*more)
     delayed_send(this, reclaim_pause, reclaim_atom::value);
+}
+
+void log_writer_impl::measure_disk() const {
+  if (config_.tracker)
+    config_.tracker->measure_disk();
+}
+
+// The next snapshot drops the previous generation anyway, so the members' files become equal again.
+void log_writer_impl::make_room(std::uint64_t wanted, bool drop_previous) {
+  while (config_.tracker && !dead_ && disk_ && config_.free_bytes() < wanted) {
+    auto& log = disk_->log();
+    const auto more = log.reclaim_step();
+    if (!more)
+      return die(msg::exit_code::log_io, more.failure().what, "check the disk");
+    if (*more)
+      continue;
+    if (!drop_previous || log.oldest_generation() == log.base().gen ||
+        !good(log.drop_previous_generation(), "dropping the previous generation"))
+      return;
+    msg::log_line("log_generation_released").with("generation", log.base().gen.value - 1).info();
+    if (auto snapshot = disk_->snapshot_to_send())
+      send(consensus_, msg::snapshot_atom::value, *snapshot);
+    send(this, reclaim_atom::value);
+  }
 }
 
 void log_writer_impl::send_chunk(const raft::snapshot_meta& meta, std::uint64_t offset, std::uint64_t length,
@@ -179,6 +208,7 @@ void log_writer_impl::store_chunk(const msg::snapshot_bytes& chunk) {
     return;
   const wal::generation generation{chunk.meta.id.value};
   if (!receiver_ || receiver_->gen() != generation || receiver_->file_bytes() != chunk.meta.size.value) {
+    make_room(chunk.meta.size.value + config_.free_floor, true);
     auto receiver = disk_->log().begin_install(generation, chunk.meta.size.value);
     if (!receiver) {
       if (receiver.failure().kind == wal::error_kind::no_space)
