@@ -23,6 +23,7 @@
 #include "store/base_payload.hpp"
 #include "store/large_entry.hpp"
 #include "store/object_store.hpp"
+#include "store/space/capacity.hpp"
 #include "util/fatal.hpp"
 
 #include <chrono>
@@ -50,12 +51,14 @@ struct replay_config {
   std::chrono::milliseconds clear_text_life = std::chrono::minutes(10);
   /// Runs the work on a large entry. Empty: a new thread does; tests choose the moment.
   std::function<void(std::function<void()>)> run_apart;
+  space::tracker_ptr tracker{};
 };
 
 using reclaim_atom = caf::atom_constant<caf::atom("reclaim")>;
 /// Reads wait, and the last round may be old enough for another one.
 using start_tick_atom = caf::atom_constant<caf::atom("start_tick")>;
 using next_round_atom = caf::atom_constant<caf::atom("nextround")>;
+using space_tick_atom = caf::atom_constant<caf::atom("space_tick")>;
 /// The thread of a large entry is done.
 using large_done_atom = caf::atom_constant<caf::atom("largedone")>;
 /// Batches wait that came while a large entry was applied.
@@ -63,7 +66,7 @@ using next_batch_atom = caf::atom_constant<caf::atom("nextbatch")>;
 /// The flag of reclaim_atom: the next step of what is under way; false: something began to wait.
 using replay_self =
     msg::replay_group_actor::extend<caf::reacts_to<reclaim_atom, bool>, caf::reacts_to<next_round_atom>,
-                                    caf::reacts_to<start_tick_atom>,
+                                    caf::reacts_to<start_tick_atom>, caf::reacts_to<space_tick_atom>,
                                     caf::reacts_to<large_done_atom>, caf::reacts_to<next_batch_atom>>;
 
 class replay_impl final : public runtime::counting_actor<replay_self::base> {
@@ -84,6 +87,7 @@ private:
 
   // Proposals.
   write_promise write(const msg::transaction_ptr& transaction);
+  void submit(const msg::transaction_ptr& transaction, write_promise promise, bool may_wait);
   void write_sealed(std::uint64_t key, const msg::transaction_ptr& wanted);
   void take_outcome(const raft::proposal_outcome& outcome);
   std::uint64_t propose(msg::entry_kind kind, const msg::byte_buffer& payload);
@@ -123,6 +127,13 @@ private:
   [[nodiscard]] bool clean_log();
 
   void reclaim();
+
+  // Memory and disk space (replay_space.cpp).
+  void tick_space();
+  void refresh_space();
+  [[nodiscard]] bool log_has_room_for(std::uint64_t bytes);
+  [[nodiscard]] std::string admit(const msg::transaction& transaction, std::uint64_t bytes);
+  void release_delayed();
 
   // After a start (replay_start.cpp).
   void begin_start(std::uint64_t committed);
@@ -176,6 +187,21 @@ private:
   caf::actor_clock::time_point last_round_;                   ///< when it began
   bool round_timer_ = false;                                  ///< a next_round_atom is on its way
   std::deque<waiting_read> confirmed_;
+
+  struct charge {
+    std::uint64_t log = 0;
+    std::uint64_t memory = 0;
+  };
+  struct delayed_write {
+    msg::transaction_ptr transaction;
+    write_promise promise;
+    caf::actor_clock::time_point until;
+  };
+  std::deque<charge> charges_;        ///< of the writes in `proposed_` and `committed_`, oldest first
+  charge in_flight_;                  ///< their sum
+  std::deque<delayed_write> delayed_; ///< until the snapshot that is being written makes room in the log
+  std::uint64_t logged_at_tick_ = 0;  ///< facts_.log_bytes
+  std::uint64_t idle_ticks_ = 0;
 
   log_facts facts_;
   std::uint64_t cut_context_ = 0; ///< a compact entry of ours is on its way

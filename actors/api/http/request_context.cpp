@@ -8,6 +8,7 @@
 #include "actors/serving/wait_for_room.hpp"
 #include "actors/serving/work_pool.hpp"
 #include "crypto/digest.hpp"
+#include "objects/model/model.hpp"
 #include "store/transaction_codec.hpp"
 #include "util/http_status.hpp"
 #include "util/limit_values.hpp"
@@ -284,6 +285,7 @@ boost::asio::awaitable<void> request_context::refuse_overreach(const msg::transa
 void request_context::stamp(msg::transaction& tx) const {
   if (tx.principal.empty() && who)
     tx.principal = who->name();
+  tx.by_agent = who && who->name().starts_with(installed_model().agents.name_prefix);
   if (tx.time.ms == 0)
     tx.time = shared.now();
   if (tx.idempotency_key.empty())
@@ -301,6 +303,9 @@ boost::asio::awaitable<msg::write_result> request_context::propose(msg::transact
 }
 
 void request_context::take_result(msg::write_result& result) {
+  if (result.no_space)
+    throw api_error({"", "", head().method_name, {"The write was refused: " + result.reason},
+                     http_status::insufficient_storage});
   switch (result.status) {
   case msg::write_status::not_done:
   case msg::write_status::overloaded: {
