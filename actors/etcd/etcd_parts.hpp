@@ -5,6 +5,7 @@
 #include "actors/serving/node_state.hpp"
 #include "actors/serving/store_client.hpp"
 #include "messages/login.hpp"
+#include "store/space/capacity.hpp"
 
 namespace holdfast::etcd {
 
@@ -18,6 +19,7 @@ struct etcd_parts {
   std::uint64_t quota = 0;
   std::chrono::seconds history{0};
   std::shared_ptr<void> life{}; ///< held as long as a task may wait for a worker
+  space::tracker_ptr tracker{};
 };
 
 } // namespace holdfast::etcd

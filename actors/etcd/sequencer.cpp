@@ -1,6 +1,7 @@
 #include "actors/etcd/sequencer.hpp"
 
 #include "actors/etcd/plantable.hpp"
+#include "actors/etcd/space_share.hpp"
 #include "etcd/execute.hpp"
 #include "util/wall_clock.hpp"
 
@@ -131,6 +132,7 @@ runtime::task sequencer::evaluate(const store_state& state, keyspace& keys, queu
 awaitable<sequencer::outcome> sequencer::run_batch(state_ptr state) {
   auto keys = state->keys;
   keys.deletions_only = shared_.role.routing().disk_full;
+  keys.room = limits_for(keys, shared_.parts.tracker);
   std::vector<call_ptr> batch;
   for (call_ptr call; batch.size() < renewals_per_batch && (call = queue_.pop_renewal());) {
     batch.push_back(call);
@@ -144,8 +146,8 @@ awaitable<sequencer::outcome> sequencer::run_batch(state_ptr state) {
   };
   co_await shared_.compute(sequencer_name, maintain);
   const auto until = runtime::clock::now() + evaluation_time;
-  for (call_ptr call;
-       batch.size() < calls_per_batch && !keys.batch_is_full() && (call = queue_.pop_other());) {
+  for (call_ptr call; batch.size() < calls_per_batch && !keys.batch_is_full() && !awaits_compaction(keys) &&
+                      (call = queue_.pop_other());) {
     batch.push_back(call);
     co_await evaluate(*state, keys, *call);
     if (runtime::clock::now() >= until)

@@ -40,7 +40,8 @@ error_body import_error(const etcd::status& error) {
   if (constexpr std::string_view own = "holdfast: "; message.starts_with(own))
     message.erase(0, own.size());
   if (error.kind == etcd::error_kind::no_space)
-    message = "the keys exceed the quota: raise --etcd-quota on every member";
+    message = "the keys exceed the quota or the limit on data in `holdfast status`: raise --etcd-quota or "
+              "--memory-budget on every member";
   if (error.number == etcd::code::unavailable)
     return unavailable("POST", message);
   const bool conflict = error.number == etcd::code::failed_precondition;

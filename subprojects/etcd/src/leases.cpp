@@ -29,6 +29,8 @@ std::int64_t grant_lease(keyspace& keys, std::int64_t id, std::int64_t ttl_s) {
     throw status(errors::lease_exists);
   if (keys.deletions_only)
     throw status(errors::disk_full);
+  if (keys.head.live_bytes >= keys.room.leased)
+    throw status(errors::no_space);
   if (keys.head.leases >= limits::leases)
     throw status(code::resource_exhausted, "there are 100,000 leases: revoke some, or let them expire");
   ttl_s = std::max(ttl_s, limits::shortest_ttl_s);

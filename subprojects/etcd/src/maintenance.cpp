@@ -17,9 +17,10 @@ bool sweep_is_done(const head_record& head) {
 }
 
 /// History may use three quarters of the free space. The minimum keeps watches alive when the keys fill the quota.
-bool history_is_too_large(const head_record& head) {
+bool history_is_too_large(const keyspace& keys) {
+  const auto& head = keys.head;
   const auto room = head.quota - std::min(head.quota, head.live_bytes);
-  return head.bytes - head.live_bytes > std::max(room / 4 * 3, head.quota / 16);
+  return head.bytes - head.live_bytes > std::min(std::max(room / 4 * 3, head.quota / 16), keys.room.history);
 }
 
 void erase_version(keyspace& keys, position at) {
@@ -73,10 +74,10 @@ void maintenance::run(keyspace& keys, time_point now) {
   if (head.importing != import_state::none)
     return;
   expire_leases(keys, now);
-  compact(head, now);
+  compact(keys, now);
   release_history(head, now);
   if (!keys.batch_is_full())
-    sweep(keys, head.bytes > head.quota ? 2048 : 256);
+    sweep(keys, head.bytes > head.quota || awaits_compaction(keys) ? 2048 : 256);
 }
 
 void maintenance::watch_import(keyspace& keys, time_point now) {
@@ -106,7 +107,8 @@ void maintenance::expire_leases(keyspace& keys, time_point now) {
   }
 }
 
-void maintenance::compact(head_record& head, time_point now) {
+void maintenance::compact(keyspace& keys, time_point now) {
+  auto& head = keys.head;
   const auto interval = std::max<std::chrono::seconds>(options_.history / 60, 1s);
   if (samples_.empty() || now - samples_.back().at >= interval)
     samples_.push_back({now, head.revision});
@@ -115,7 +117,12 @@ void maintenance::compact(head_record& head, time_point now) {
   const auto& oldest = samples_.front();
   if (now - oldest.at >= options_.history && oldest.revision > 1)
     head.compacted = std::max(head.compacted, std::min(oldest.revision, head.revision));
-  if (history_is_too_large(head) && head.retained == head.compacted && sweep_is_done(head))
+  if (head.retained != head.compacted || !sweep_is_done(head))
+    return;
+  // Halving the revisions frees little if only the newest are large.
+  if (awaits_compaction(keys))
+    head.compacted = head.revision;
+  else if (history_is_too_large(keys))
     head.compacted += (head.revision - head.compacted + 1) / 2;
 }
 
@@ -126,6 +133,12 @@ void maintenance::release_history(head_record& head, time_point now) {
     next_release_ = {now + release_delay, head.compacted};
   if (next_release_ && (now >= next_release_->at || head.bytes > head.quota))
     retain_from(head, std::min(next_release_->revision, head.compacted));
+}
+
+bool awaits_compaction(const keyspace& keys) {
+  const auto& head = keys.head;
+  return head.bytes - head.live_bytes > 2 * keys.room.history && head.importing == import_state::none &&
+         (head.retained < head.revision || !sweep_is_done(head));
 }
 
 quota_level quota_level_of(const head_record& head) {

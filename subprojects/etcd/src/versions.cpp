@@ -36,8 +36,11 @@ void detach_key(keyspace& keys, std::int64_t id, std::string_view name) {
 }
 
 /// Only growth is refused, so that clients can still renew, shrink and delete their keys at the quota.
-void require_space(const head_record& head, std::uint64_t removed, std::uint64_t added) {
-  const bool keys_exceed = added > removed && head.live_bytes - removed + added > head.quota;
+void require_space(const keyspace& keys, std::uint64_t removed, std::uint64_t added, bool leased) {
+  const auto& head = keys.head;
+  const bool keeps_alive = (leased || removed > 0) && added <= removed + 4 * limits::kib;
+  const auto limit = std::min(head.quota, keeps_alive ? keys.room.leased : keys.room.live);
+  const bool keys_exceed = added > removed && head.live_bytes - removed + added > limit;
   const bool compaction_lags = added > 0 && head.bytes > 2 * head.quota + 16 * limits::mib;
   if (keys_exceed || compaction_lags)
     throw status(errors::no_space);
@@ -96,7 +99,7 @@ void append_version(keyspace& keys, key_version next) {
   const auto removed = before ? before->cost() : 0;
   const auto added = next.is_deletion() ? 0 : next.cost();
   auto& head = keys.head;
-  require_space(head, removed, added);
+  require_space(keys, removed, added, next.lease != 0);
   head.bytes += next.cost();
   head.live_bytes += added - removed;
   head.keys += (next.is_deletion() ? 0U : 1U);

@@ -14,6 +14,14 @@ namespace holdfast::etcd {
 /// That of an empty keyspace if there is none.
 [[nodiscard]] head_record read_head(const msg::object_view& view);
 
+/// What the members' memory and disks allow besides the quota, in bytes as head_record counts them.
+struct space_limits {
+  static constexpr std::uint64_t none = UINT64_MAX / 4;
+  std::uint64_t live = none;
+  std::uint64_t leased = none; ///< instead of `live`, for leases and for small keys on them, such as locks
+  std::uint64_t history = none;
+};
+
 class keyspace {
 public:
   using visitor = std::function<bool(std::string_view key, const msg::object_ref& record)>;
@@ -53,6 +61,7 @@ public:
   head_record head;
   /// The store takes only transactions that delete something, so puts and grants are refused.
   bool deletions_only = false;
+  space_limits room;
 
 private:
   struct undo_step {

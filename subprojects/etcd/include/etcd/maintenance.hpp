@@ -30,7 +30,7 @@ private:
 
   void watch_import(keyspace& keys, time_point now);
   void expire_leases(keyspace& keys, time_point now);
-  void compact(head_record& head, time_point now);
+  void compact(keyspace& keys, time_point now);
   void release_history(head_record& head, time_point now);
 
   keyspace_options options_;
@@ -41,6 +41,9 @@ private:
 
 /// Removes up to about `most` records that no read at head.retained or later needs.
 void sweep(keyspace& keys, std::size_t most);
+
+/// True while writes should wait for run() to shorten the history. Open watches then keep their time to read it.
+[[nodiscard]] bool awaits_compaction(const keyspace& keys);
 
 enum class quota_level : std::uint8_t { fine, low, full };
 [[nodiscard]] quota_level quota_level_of(const head_record& head);
