@@ -158,6 +158,7 @@ awaitable<void> file_service::try_opening() {
     worker->begin(work_lane::syncing, std::move(work));
   };
   blob_area_options options{config_.files_limit, msg::wall_ms, config_.pace, aside, !state.trouble.empty()};
+  options.log_reserve = config_.log_reserve;
   auto open_it = [path = config_.file_root, history = state.history, monitor, options = std::move(options)] {
     return open_root(path, *history, monitor, options);
   };

@@ -31,6 +31,8 @@ struct transfer_config {
   std::shared_ptr<file_worker> worker; ///< one for all lives of the actor
   /// Held as long as work is under way: the end of the loop waits for its release.
   std::shared_ptr<void> life;
+  /// See disk_room::log_reserve. Any thread; may be empty.
+  std::function<std::uint64_t(std::uint64_t device)> log_reserve{};
 };
 
 } // namespace holdfast::transfer

@@ -101,7 +101,7 @@ public:
   std::string path_of(const msg::blob_id& id) override { return blobs_->path_of(id); }
   bool owns_inode(std::uint64_t inode) override { return blobs_->owns_inode(inode); }
   disk_room room() override {
-    const auto room = blobs_->disk().room();
+    const auto room = blobs_->room();
     return room ? *room : disk_room{};
   }
 
@@ -185,6 +185,10 @@ wal::status blob_area::copy(const std::string& from, const std::string& to) {
 
 std::uint64_t floor_of(std::uint64_t total_bytes) {
   return std::clamp(total_bytes / 20, std::uint64_t{64} << 20, std::uint64_t{4} << 30);
+}
+
+std::uint64_t reserved_bytes(const disk_room& room) {
+  return std::max(floor_of(room.total_bytes), room.log_reserve);
 }
 
 std::uint64_t inode_floor_of(const disk_room& room) {

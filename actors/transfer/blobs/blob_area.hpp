@@ -34,10 +34,14 @@ struct blob_area_options {
   run_aside aside = nullptr;
   /// A sync may have failed since this disk was last open, so cached small bodies may never have reached it.
   bool after_failure = false;
+  /// See disk_room::log_reserve. Any thread; may be empty.
+  std::function<std::uint64_t(std::uint64_t device)> log_reserve{};
 };
 
 /// Free space below which nothing more is taken in: 5 % of the disk, at least 64 MiB, at most 4 GiB.
 [[nodiscard]] std::uint64_t floor_of(std::uint64_t total_bytes);
+/// The same, or what the log needs if that is more.
+[[nodiscard]] std::uint64_t reserved_bytes(const disk_room& room);
 /// The inodes that content leaves free, for the log and for the tree.
 [[nodiscard]] std::uint64_t inode_floor_of(const disk_room& room);
 

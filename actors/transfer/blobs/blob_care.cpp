@@ -91,7 +91,7 @@ bool blob_care::is_full(const disk_room& room) const {
     return true;
   if (room.free_inodes < inode_floor_of(room))
     return true;
-  return room.total_bytes > 0 && room.free_bytes < floor_of(room.total_bytes) + need;
+  return room.total_bytes > 0 && room.free_bytes < reserved_bytes(room) + need;
 }
 
 awaitable<void> blob_care::settle(std::uint64_t young_bytes) {

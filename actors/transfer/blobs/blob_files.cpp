@@ -353,14 +353,21 @@ void blob_files::discard(const std::string& path) {
   (void)disk_.unlink(path);
 }
 
+wal::result<disk_room> blob_files::room() {
+  auto found = disk_.room();
+  if (found && options_.log_reserve)
+    found->log_reserve = options_.log_reserve(found->device);
+  return found;
+}
+
 wal::status blob_files::admit(std::uint64_t bytes, std::uint64_t announced) {
   const auto fits = [bytes, announced](std::uint64_t left) {
     return left - std::min(announced, left / 2) >= bytes;
   };
-  const auto room = disk_.room();
+  const auto room = this->room();
   if (!room)
     return room.failure();
-  const auto floor = floor_of(room->total_bytes);
+  const auto floor = reserved_bytes(*room);
   const auto refused = [bytes](const std::string& why) {
     return wal::error{wal::error_kind::no_space, 0,
                       "No disk space for " + std::to_string(bytes) + " bytes: " + why};

@@ -79,6 +79,7 @@ public:
   [[nodiscard]] std::int64_t now() const { return options_.clock_ms(); }
   [[nodiscard]] const run_aside& aside() const { return options_.aside; }
   [[nodiscard]] file_disk& disk() { return disk_; }
+  [[nodiscard]] wal::result<disk_room> room();
 
 private:
   struct entry {

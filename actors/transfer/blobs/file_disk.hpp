@@ -39,6 +39,8 @@ struct disk_room {
   std::uint64_t total_bytes = 0;
   std::uint64_t free_inodes = 0;
   std::uint64_t total_inodes = 0; ///< 0: the file system has no limit
+  std::uint64_t log_reserve = 0;  ///< free bytes that the log needs, if it is on the same file system
+  std::uint64_t device = 0;
 };
 
 /// rename() between two links to one inode does nothing and leaves both.

@@ -289,10 +289,11 @@ public:
 
   wal::result<disk_room> room() override {
     struct statvfs st {};
-    if (::fstatvfs(root_.get(), &st) < 0)
+    struct stat root {};
+    if (::fstatvfs(root_.get(), &st) < 0 || ::fstat(root_.get(), &root) < 0)
       return disk_failure("statvfs", ".", errno);
     return disk_room{std::uint64_t{st.f_bavail} * st.f_frsize, std::uint64_t{st.f_blocks} * st.f_frsize,
-                     st.f_favail, st.f_files};
+                     st.f_favail, st.f_files, 0, root.st_dev};
   }
 
   void drop_cached(const std::string& path, std::uint64_t offset, std::uint64_t length) override {

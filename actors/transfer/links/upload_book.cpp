@@ -367,7 +367,7 @@ awaitable<void> upload_book::drop_old() {
     std::size_t dropped = 0;
     // Nobody sees what was not finished: while it fills the disk, there would be nothing that could be deleted.
     const auto room = blobs->room();
-    const bool scarce = room.total_bytes > 0 && room.free_bytes < 2 * floor_of(room.total_bytes);
+    const bool scarce = room.total_bytes > 0 && room.free_bytes < 2 * reserved_bytes(room);
     for (const auto& part : blobs->parts()) {
       const bool copy = part.wish.principal.empty(); // of named content
       const auto kept = part.wish.resumable && (copy || !scarce) ? kept_resumable_ms : kept_plain_ms;
