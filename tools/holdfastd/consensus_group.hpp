@@ -59,6 +59,10 @@ public:
     setup_.sink = std::move(sink);
     setup_.sink.snapshot = setup_.consensus.snapshot;
   }
+  /// After set_sink().
+  void track_space(const space::tracker_ptr& tracker) {
+    setup_.disk.tracker = setup_.replay.tracker = setup_.consensus.tracker = setup_.sink.tracker = tracker;
+  }
   void set_digest_links(msg::supervising_links_actor links) { setup_.consensus.digests = std::move(links); }
   void set_vip_clients(msg::vip_clients_actor clients) { setup_.consensus.clients = std::move(clients); }
   void set_vip(msg::vip_actor vip) { setup_.consensus.vip = std::move(vip); }

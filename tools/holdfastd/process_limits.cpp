@@ -16,16 +16,18 @@ namespace holdfast::daemon {
 namespace {
 
 /// The folders of the process's cgroup and of those above it.
-std::vector<std::filesystem::path> own_cgroups(const std::filesystem::path& root) {
-  constexpr std::string_view unified = "0::/"; // cgroups(7)
+/// `controller` names a hierarchy of cgroup v1; empty: the unified one (cgroups(7)).
+std::vector<std::filesystem::path> own_cgroups(const std::filesystem::path& root, const std::string& controller = {}) {
+  const auto mark = ":" + controller + ":/";
   std::vector<std::filesystem::path> out;
   std::ifstream groups(root / "proc/self/cgroup");
   for (std::string line; std::getline(groups, line);) {
-    if (!line.starts_with(unified))
+    const auto at = line.find(mark);
+    if (at == std::string::npos || at != line.find(':'))
       continue;
-    for (auto group = std::filesystem::path(line.substr(unified.size())).relative_path();;
+    for (auto group = std::filesystem::path(line.substr(at + mark.size())).relative_path();;
          group = group.parent_path()) {
-      out.push_back(root / "sys/fs/cgroup" / group);
+      out.push_back(root / "sys/fs/cgroup" / controller / group);
       if (group.empty())
         break;
     }
@@ -39,9 +41,10 @@ std::uint64_t usable_memory(const std::filesystem::path& root) {
   const auto pages = ::sysconf(_SC_PHYS_PAGES);
   auto bytes = pages > 0 ? static_cast<std::uint64_t>(pages) * static_cast<std::uint64_t>(::getpagesize())
                          : UINT64_MAX;
-  for (const auto& group : own_cgroups(root))
-    if (std::uint64_t most = 0; std::ifstream(group / "memory.max") >> most)
-      bytes = std::min(bytes, most);
+  for (const auto& [controller, file] : {std::pair{"", "memory.max"}, {"", "memory.high"}, {"memory", "memory.limit_in_bytes"}})
+    for (const auto& group : own_cgroups(root, controller))
+      if (std::uint64_t most = 0; std::ifstream(group / file) >> most)
+        bytes = std::min(bytes, most);
   // These limits count address space, which the allocator keeps after use: about three times the memory.
   for (const auto resource : {RLIMIT_DATA, RLIMIT_AS})
     if (rlimit limit{}; ::getrlimit(resource, &limit) == 0)

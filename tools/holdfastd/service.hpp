@@ -21,6 +21,7 @@
 #include "prepare.hpp"
 #include "program_watch.hpp"
 #include "signal_inbox.hpp"
+#include "tools/holdfastd/start/space_setup.hpp"
 
 #include <boost/asio/steady_timer.hpp>
 
@@ -149,6 +150,7 @@ private:
   msg::apply_gate_ptr gate_ = std::make_shared<msg::apply_gate>();
   std::shared_ptr<runtime::watched_value<msg::standby_place_ptr>> place_ =
       std::make_shared<runtime::watched_value<msg::standby_place_ptr>>();
+  space::tracker_ptr tracker_ = make_space_tracker(settings_, with_.layout.wal);
   consensus_group group_;
   runtime::relay<peer::links_self> links_;
   runtime::relay<msg::cluster_actor> cluster_;

@@ -119,6 +119,7 @@ node::child_group service::transfer_child() {
     config.file_root = with_.layout.tftpboot;
     config.plugin_root = with_.layout.plugins;
     config.files_limit = settings_.files_limit;
+    config.log_reserve = log_reserve_of(tracker_, with_.layout.wal);
     config.gate = gate_;
     config.pace = pace_;
     config.worker = file_worker_;
@@ -140,6 +141,7 @@ node::child_group service::standby_child() {
   child.members = {"standby"};
   child.start = [this] {
     standby::standby_config config;
+    config.tracker = tracker_;
     config.executor = loop_.context().get_executor();
     config.ask = &host_.ask();
     config.replay = group_.replay();

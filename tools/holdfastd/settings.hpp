@@ -61,6 +61,7 @@ struct settings : cluster::ha_options {
   bool core_thread = true; ///< consensus, replay, links and the virtual address have a thread of their own
   std::size_t request_loops = 0; ///< 0: as many as the load is worth, up to the usable cores
   std::uint64_t log_limit = std::uint64_t{64} << 20; ///< bytes; the log is not cut below it (WAL-05)
+  std::uint64_t memory_budget = 0; ///< bytes; 0: derived from the usable memory
   std::string ha_join_token_file;
   bool remote_default_password = true;
 

@@ -106,6 +106,14 @@ std::string take_size(settings& into, const std::string& value) {
   return {};
 }
 
+std::string take_memory_budget(settings& into, const std::string& value) {
+  const auto size = util::parse_size(value);
+  if (value != "auto" && (!size || *size < (1U << 20U) || *size > (std::uint64_t{1} << 50U)))
+    return "auto, or a size from 1MiB to 1024TiB, such as 2GiB";
+  into.memory_budget = size ? *size : 0;
+  return {};
+}
+
 /// "500GiB", "2TiB"; 1 MiB to 1 PiB. "0": no limit.
 template <auto Field>
 std::string take_large_size(settings& into, const std::string& value) {
@@ -297,6 +305,8 @@ constexpr auto rows = std::to_array<option_row>({
     {"--log-limit", "", "RS_LOG_LIMIT", kind::text, "SIZE", "64MiB", "Node",
      "compact the log once it exceeds both SIZE and four times the last snapshot",
      take_size<&settings::log_limit>},
+    {"--memory-budget", "", "RS_MEMORY_BUDGET", kind::text, "SIZE", "auto", "Node",
+     "most memory for stored data; auto is a third of what the host or cgroup has beyond 64MiB", take_memory_budget},
     {"--user", "", "RS_USER", kind::text, "NAME", "", "Node",
      "user to run as when started as root; the virtual IP guard keeps the capabilities it needs",
      take_id<&settings::user>},

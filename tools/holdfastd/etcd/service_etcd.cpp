@@ -56,7 +56,8 @@ node::child_group service::etcd_child() {
                            .port = settings_.etcd_port,
                            .quota = settings_.etcd_quota,
                            .history = settings_.etcd_history,
-                           .life = instances_};
+                           .life = instances_,
+                           .tracker = tracker_};
     const auto made =
         api::start_etcd(host_.system(), directory_->open("etcd", "node"), etcd_listener_, std::move(parts));
     feed_->subscribe(made.address());
