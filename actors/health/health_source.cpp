@@ -1,6 +1,7 @@
 #include "actors/health/health_source.hpp"
 
 #include "actors/runtime/clock.hpp"
+#include "actors/runtime/shared/space_tracker.hpp"
 #include "util/wall_clock.hpp"
 
 #include <sys/utsname.h>
@@ -57,7 +58,10 @@ boost::asio::awaitable<msg::member_health> health_source::report() const {
   in.supervised = supervised;
   in.state_differs = verdict->differs.load();
   in.time_ms = msg::wall_ms();
-  co_return health_report(in);
+  auto out = health_report(in);
+  if (tracker)
+    out.space_use = tracker->make_report();
+  co_return out;
 }
 
 boost::asio::awaitable<runtime::asked<msg::vip_report>> health_source::report_vip() const {

@@ -34,6 +34,7 @@ struct health_source {
   std::function<msg::installed_program()> installed;
   raft::limits limits;
   bool supervised = false;
+  space::tracker_ptr tracker{};
 
   /// All but `api` and `trends`.
   [[nodiscard]] boost::asio::awaitable<msg::member_health> report() const;

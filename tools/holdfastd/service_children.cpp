@@ -197,7 +197,8 @@ std::shared_ptr<node::health_monitor> service::make_health_monitor() {
                    .verdict = verdict_,
                    .installed = [this] { return installed_.look(); },
                    .limits = consensus_limits(settings_),
-                   .supervised = settings_.supervised};
+                   .supervised = settings_.supervised,
+                   .tracker = tracker_};
   config.entries = journal_;
   config.supervision = supervision_;
   config.standby = standby_.handle();

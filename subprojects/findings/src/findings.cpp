@@ -119,6 +119,7 @@ public:
     examine_trust(members_, now_s_, out_);
     examine_files(members_, out_);
     examine_services(members_, out_);
+    examine_space(members_, out_);
     examine_standby(members_, out_);
     for (const auto& member : members_)
       look_at_member(member, majority);

@@ -5,6 +5,7 @@
 #include "tools/holdfast/console/keys.hpp"
 #include "tools/holdfast/console/live.hpp"
 #include "tools/holdfast/console/runs.hpp"
+#include "tools/holdfast/console/space_summary.hpp"
 #include "tools/holdfast/etcd/etcd_summary.hpp"
 
 #include <algorithm>
@@ -192,7 +193,8 @@ int run_status(const surroundings& around) {
       seen, [&seen](const received& one) { seen.apply(one.told); }, true);
   seen.stop_waiting();
   const auto etcd = etcd_summary(cluster->read_if_possible("etcd"));
-  around.out << plain_text(draw_status(seen, around.width(), etcd), around.ascii());
+  const auto space = space_summary(cluster->read_if_possible("system/consensus/health"));
+  around.out << plain_text(draw_status(seen, around.width(), etcd, space), around.ascii());
   return judge(seen).exit_code();
 }
 

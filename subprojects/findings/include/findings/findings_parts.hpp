@@ -29,6 +29,7 @@ void examine_trust(const std::vector<examined_member>& members, std::uint64_t no
                    std::vector<finding>& out);
 void examine_files(const std::vector<examined_member>& members, std::vector<finding>& out);
 void examine_services(const std::vector<examined_member>& members, std::vector<finding>& out);
+void examine_space(const std::vector<examined_member>& members, std::vector<finding>& out);
 /// Settings that must be equal on all members, and names that must differ.
 void examine_settings(const std::vector<examined_member>& members, std::vector<finding>& out);
 /// A synchronous pair. Finds nothing where there is none.

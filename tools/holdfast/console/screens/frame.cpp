@@ -204,7 +204,7 @@ screen draw_whole(const model& seen, const console_state& state, int width) {
   return fitted(std::move(out), width);
 }
 
-screen draw_status(const model& seen, int width, std::string_view etcd) {
+screen draw_status(const model& seen, int width, std::string_view etcd, std::string_view space) {
   constexpr int entries = 5;
   const scene now{seen, judge(seen), width};
   const auto list = cluster_view.list(now);
@@ -221,6 +221,10 @@ screen draw_status(const model& seen, int width, std::string_view etcd) {
   if (!etcd.empty()) {
     out.emplace_back();
     append(out, labelled(now, "etcd", etcd));
+  }
+  if (!space.empty()) {
+    out.emplace_back();
+    append(out, labelled(now, "space", space));
   }
   append(out, fault_lines(now));
   append(out, service_lines(now));

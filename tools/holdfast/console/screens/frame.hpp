@@ -52,6 +52,6 @@ inline constexpr int frame_lines = 4;
 /// For a pipe: the head and all rows of the view, without cursor and keys.
 [[nodiscard]] screen draw_whole(const model& seen, const console_state& state, int width);
 /// What `holdfast status` prints. `etcd` describes that keyspace; empty: it is not shown.
-[[nodiscard]] screen draw_status(const model& seen, int width, std::string_view etcd = {});
+[[nodiscard]] screen draw_status(const model& seen, int width, std::string_view etcd = {}, std::string_view space = {});
 
 } // namespace holdfast::cli::console
