@@ -26,7 +26,8 @@ std::vector<stream_frame> every_frame() {
           stream::hello{stream_version, "other", "ha", stream_purpose::backup, now, now, 8, 2, 3, 4, 5, 0},
           stream::ack{now, 9, 8, 7},
           stream::take{now, true},
-          stream::held{blob_id{}}};
+          stream::held{blob_id{}},
+          stream::capacity{1, 2}};
 }
 
 } // namespace

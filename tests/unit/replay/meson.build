@@ -6,3 +6,5 @@ test('object store',
   suite: ['pure', 'sanitize'], timeout: 120)
 test('unit: secrets at rest', executable('unit_secret_seal', 'secret_seal_test.cpp', dependencies: [replay_dep, unit_dep],
   override_options: unit_options), suite: 'pure', timeout: 30)
+test('unit: space', executable('unit_space', 'space_test.cpp', dependencies: [replay_dep, jemalloc_dep, unit_dep],
+  override_options: unit_options), suite: 'pure', timeout: 30)
