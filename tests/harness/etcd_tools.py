@@ -90,7 +90,7 @@ def patiently(call, *args, **fields):
                 print(f"{call.__name__} is unavailable: {error.text}", flush=True)
             reasons.add(error.text)
             return None
-    return wait_for(attempt, 20, f"{call.__name__} {args}")[0]
+    return wait_for(attempt, 20, f"{call.__name__} {args[:1]}")[0]
 
 
 def prefix(text):
@@ -129,10 +129,10 @@ def served_certificate(node):
 class Stream:
     """A call with a stream in each direction."""
 
-    def __init__(self, client, name, metadata=()):
+    def __init__(self, client, name, metadata=(), timeout=3 * DEADLINE):
         self.requests, self.kind = queue.Queue(), MESSAGES[METHODS[name][1]]
         self.call = client.stub(name, client.channel.stream_stream)(
-            iter(self.requests.get, None), metadata=[*client.metadata(), *metadata], timeout=3 * DEADLINE)
+            iter(self.requests.get, None), metadata=[*client.metadata(), *metadata], timeout=timeout)
 
     def send(self, **fields):
         self.requests.put(self.kind(**fields))
@@ -178,6 +178,10 @@ class Grpc:
                 client.token = client.call("Authenticate", name=user, password=password).token
             return client
         return patiently(connect)
+
+    def await_connection(self):
+        """grpcio advances a handshake only every 5 s while nothing waits on any channel."""
+        grpc.channel_ready_future(self.channel).result(DEADLINE)
 
     def metadata(self):
         return [("token", self.token)] if self.token else []

@@ -4,6 +4,7 @@ import itertools
 import os
 import pathlib
 
+from harness import wait_for
 from input_tools import RAW, contains, equal
 
 MIB = 1 << 20
@@ -51,4 +52,5 @@ def memory_limit(node, size):
     finally:
         if node.process:
             node.kill()
+        wait_for(lambda: not (group / "cgroup.procs").read_text(), 20, "the guard to end")
         group.rmdir()

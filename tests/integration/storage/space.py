@@ -111,7 +111,7 @@ def test_etcd_history(place, _):
 
 def test_share_of_a_machine(place, _):
     admin = (node := place.node(extra=budget(4)).start()).client()
-    path = "machines/" + admin.call("POST", "machines", {"Name": "m"})["Uuid"]
+    path = "machines/" + admin.call("POST", "machines", {"Name": "node1"})["Uuid"]
     agent = node.client(authorization="Bearer " + admin.call("GET", f"{path}/token")["Token"])
     equal([status_of(agent, "POST", f"{path}/params/p{n}", ["x" * 800_000]) for n in range(3)], [200, 200, 507])
     admin.call("POST", f"{path}/params/p2", ["x" * 800_000])
