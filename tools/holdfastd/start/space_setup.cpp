@@ -31,7 +31,7 @@ space::disk_use measure_wal(const std::string& wal) {
 
 /// By default, each arena keeps freed pages for ten seconds, and they count against a memory limit.
 void return_freed_pages_sooner() {
-  ssize_t decay_ms = 200;
+  ssize_t decay_ms = 1000;
   for (const auto* name : {"arenas.dirty_decay_ms", "arena.0.dirty_decay_ms", "arena.1.dirty_decay_ms"})
     ::mallctl(name, nullptr, nullptr, &decay_ms,
               sizeof decay_ms); // fails for an arena that does not exist yet
