@@ -192,6 +192,10 @@ awaitable<void> serve_log(request_context& ctx, system_services& with) {
   offer.principal = ctx.who ? ctx.who->name() : head.peer_node;
   offer.public_key = head.peer_key.empty() ? std::string() : net::to_base64(head.peer_key);
   offer.ended = [ended, dropped = std::move(dropped)] { *ended = true; };
+  if (!head.header("x-holdfast-capacity").empty()) {
+    const msg::stream_frame invitation = msg::stream::capacity{};
+    co_await offer.socket->send(invitation);
+  }
   with.node.offer_stream(std::move(offer));
   const auto loop = ctx.exchange->executor();
   auto watcher = watch_stream(ctx, with, *socket, *ended);

@@ -23,7 +23,6 @@ void tracker::set_store(const msg::object_view& view) {
   const auto used = footprint_in(view);
   auto consumers = consumers_of(state, used.history);
   consumers.resize(std::min(consumers.size(), most_consumers));
-  format_ = state.format;
   const std::lock_guard held(mutex_);
   used_ = used;
   consumers_ = std::move(consumers);

@@ -4,7 +4,6 @@
 #include "store/space/footprint.hpp"
 #include "store/space/policy.hpp"
 
-#include <atomic>
 #include <map>
 #include <mutex>
 
@@ -44,7 +43,6 @@ public:
   [[nodiscard]] std::uint64_t wal_bytes() const;
   /// The free space that files must leave on the log's file system, so that the data can grow by a third.
   [[nodiscard]] std::uint64_t reserve_for_log() const;
-  [[nodiscard]] std::uint32_t log_format() const { return format_; }
   [[nodiscard]] report make_report() const;
 
 private:
@@ -52,7 +50,6 @@ private:
   void replan();
 
   const options options_;
-  std::atomic<std::uint32_t> format_{0};
   mutable std::mutex mutex_;
   disk_use disk_;
   footprint used_;

@@ -397,8 +397,7 @@ void sink_impl::tick() {
   tell_news();
   if (plan_ && told_.state == msg::sync_state::syncing && !plan_->is_live()) // the end is yet to come
     send(replay_, msg::commit_atom::value, std::uint64_t{UINT64_MAX});
-  if (const auto& tracker = config_.tracker;
-      tracker && link_ && plan_->is_live() && tracker->log_format() >= msg::capacity_format)
+  if (const auto& tracker = config_.tracker; tracker && link_ && plan_->is_live())
     link_->send(msg::stream::capacity{tracker->own().memory, tracker->own().disk});
   if (++ticks_ % ticks_between_progress == 0)
     note_progress();

@@ -63,6 +63,7 @@ struct source_link::state : std::enable_shared_from_this<state> {
   bool ready = false; ///< the last frame is dealt with
   bool moved = false; ///< there is another source now: no rest before it is tried
   bool closed = false;
+  bool source_reads_capacity = false;
 };
 
 source_link::source_link(wiring with) : state_(std::make_shared<state>(std::move(with))) {}
@@ -92,7 +93,7 @@ void source_link::next() {
 }
 
 void source_link::send(msg::stream_frame frame) {
-  if (!state_->socket)
+  if (!state_->socket || (std::holds_alternative<msg::stream::capacity>(frame) && !state_->source_reads_capacity))
     return;
   state_->outgoing.push_back(std::move(frame));
   state_->writer.cancel();
@@ -191,7 +192,7 @@ awaitable<std::string> source_link::state::connect_once(msg::sink_orders_ptr tar
   options.websocket_idle = source_silence;
   net::http_client client(with.executor, std::move(options));
   const auto where = *url;
-  const std::vector<std::pair<std::string, std::string>> headers;
+  const std::vector<std::pair<std::string, std::string>> headers{{"X-Holdfast-Capacity", "1"}};
   const auto opened = co_await client.connect_websocket(where, headers, source_connect_limit);
   if (!opened.socket) {
     if (opened.status == 401 || opened.status == 403 || opened.failure.kind == net::client_error::tls)
@@ -210,6 +211,7 @@ awaitable<std::string> source_link::state::connect_once(msg::sink_orders_ptr tar
     co_return source_changed;
   }
   ready = true;
+  source_reads_capacity = false;
   ending.clear();
   outgoing.clear();
   outgoing.emplace_back(std::move(*greeting));
@@ -257,6 +259,10 @@ awaitable<std::string> source_link::state::read(std::shared_ptr<net::stream_sock
       break;
     if (!frame)
       co_return from->trouble();
+    if (std::holds_alternative<msg::stream::capacity>(*frame)) {
+      source_reads_capacity = true;
+      continue;
+    }
     ready = false;
     with.on_frame(std::move(*frame));
   }

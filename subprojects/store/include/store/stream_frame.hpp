@@ -16,7 +16,8 @@
 //  34 ack      epoch, u64 on disk ++, u64 applied ++, u64 files ++
 //  35 take     epoch, bool force
 //  36 held     32 bytes SHA-256
-//  37 capacity u64 memory ++, u64 disk ++; only with a log of capacity_format or later
+//  37 capacity u64 memory ++, u64 disk ++. Releases before 0.5.0 end the stream at it, so a sink offers it with the
+//              header X-Holdfast-Capacity, and the source agrees by sending one with zeros before its welcome
 //
 // Reading is bounded, and accepts one encoding of a frame only. Pure; any thread. Requirements: SYN-06, PRE-03.
 #pragma once
@@ -36,8 +37,6 @@
 namespace holdfast::msg {
 
 inline constexpr std::uint8_t stream_version = 1;
-/// The log format that proves that the source reads stream::capacity.
-inline constexpr std::uint32_t capacity_format = 5;
 /// Longest message of a stream: one entry of the largest size, and room for the rest.
 inline constexpr std::size_t most_stream_message = std::size_t{9} << 20;
 /// Longest piece of a base file.
