@@ -1,5 +1,6 @@
 // What the daemon tells those who watch it from outside the API: Prometheus and the service manager.
 #include "actors/api/system/readiness.hpp"
+#include "actors/runtime/shared/space_tracker.hpp"
 #include "net/http/text_listener.hpp"
 #include "service.hpp"
 #include "tools/holdfastd/log/log_setup.hpp"
@@ -54,6 +55,7 @@ api::node_figures service::figures() {
   api::node_figures out;
   out.installed = installed_.look();
   out.log_lines_lost = lost_log_lines();
+  out.space_use = tracker_->make_report();
   out.syncs = syncs_->take();
   const auto cluster = cluster_snapshot_->get();
   out.format = cluster->format;

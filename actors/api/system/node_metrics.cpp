@@ -90,6 +90,9 @@ void write_node_metrics(text_writer& out, const node_figures& figures, const req
              "Terms in which this node came to know a leader.", figures.elections);
   out.single("holdfast_log_lines_lost_total", "counter",
              "Log lines dropped because standard error was blocked.", figures.log_lines_lost);
+  const auto& use = figures.space_use;
+  out.single("holdfast_data_bytes", "gauge", "Memory of the stored data and its indexes.", use.data);
+  out.single("holdfast_data_limit_bytes", "gauge", "Growth of the stored data beyond this is refused.", use.limit);
   out.head("holdfast_wal_sync_seconds", "histogram", "Syncs of the log.");
   write_latencies(out, "holdfast_wal_sync_seconds", "", figures.syncs);
   const std::string name = "holdfast_request_seconds";

@@ -7,6 +7,7 @@
 #include "messages/actors.hpp"
 #include "messages/console.hpp"
 #include "messages/installed_program.hpp"
+#include "store/space/report.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -23,6 +24,7 @@ struct node_figures {
   std::uint64_t log_lines_lost = 0; ///< that stderr did not take
   runtime::latency_buckets::snapshot syncs;         ///< of the log
   std::map<std::string, std::string> consensus_ids; ///< by raft id
+  space::report space_use{};
 };
 
 /// How long requests took, from their head to the end of their answer.
