@@ -68,10 +68,15 @@ std::uint64_t tracker::wal_bytes() const {
 }
 
 std::uint64_t tracker::reserve_for_log() const {
-  const std::lock_guard held(mutex_);
+  std::unique_lock held(mutex_);
   const auto expected = std::min(used_.data + used_.data / 3, own_.memory);
-  return saturating_sub(disk_needed(std::max({expected, used_.data, used_.snapshot})),
-                        disk_.wal + disk_.temporary);
+  const auto needed = disk_needed(std::max({expected, used_.data, used_.snapshot}));
+  auto disk = disk_;
+  held.unlock();
+  // The caller compares with the current free space, which a snapshot changes quickly.
+  if (disk.free < 2 * needed)
+    disk = options_.measure_disk();
+  return saturating_sub(needed, disk.wal + disk.temporary);
 }
 
 report tracker::make_report() const {

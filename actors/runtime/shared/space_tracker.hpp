@@ -22,7 +22,7 @@ public:
     std::uint64_t log_limit = 0;
     /// See footprint_of().
     std::function<double(const msg::object_view&)> history_share;
-    /// Blocks, so only the log writer calls it.
+    /// Blocks.
     std::function<disk_use()> measure_disk;
   };
   explicit tracker(options given) : options_(std::move(given)) {}
@@ -41,7 +41,7 @@ public:
   [[nodiscard]] capacity own() const;
   [[nodiscard]] plan current_plan() const;
   [[nodiscard]] std::uint64_t wal_bytes() const;
-  /// The free space that files must leave on the log's file system, so that the data can grow by a third.
+  /// The free space that files must leave on the log's file system, so that the data can grow by a third. Blocks.
   [[nodiscard]] std::uint64_t reserve_for_log() const;
   [[nodiscard]] report make_report() const;
 

@@ -91,7 +91,9 @@ bool blob_care::is_full(const disk_room& room) const {
     return true;
   if (room.free_inodes < inode_floor_of(room))
     return true;
-  return room.total_bytes > 0 && room.free_bytes < reserved_bytes(room) + need;
+  // The log's needs grow on all members together, so they alone are no reason to move the active role.
+  return room.total_bytes > 0 &&
+         room.free_bytes < (need == 0 ? floor_of(room.total_bytes) : reserved_bytes(room) + need);
 }
 
 awaitable<void> blob_care::settle(std::uint64_t young_bytes) {
