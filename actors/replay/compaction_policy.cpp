@@ -17,6 +17,9 @@ bool is_short_of_space(const log_facts& facts) {
   const auto garbage = space::saturating_sub(facts.wal_bytes, 2 * facts.next_snapshot_bytes + 3 * space::mib);
   if (facts.written_bytes() > facts.allowance() || garbage > 2 * facts.allowance())
     return true;
+  // A start holds the headers of all entries of both generations in memory.
+  if (facts.log_entries > std::max<std::uint64_t>(facts.room.smallest.memory / 512, 100'000))
+    return true;
   // After a large deletion, files and other programs should get the space.
   return facts.idle && !facts.snapshot_being_sent && facts.wal_bytes > facts.room.smallest.disk / 8 &&
          garbage > 8 * facts.next_snapshot_bytes;

@@ -120,6 +120,13 @@ TEST_CASE("a short disk causes a cut as soon as its snapshot fits, and not for e
   CHECK(decide_compaction(facts) == compaction_decision::wait);
 }
 
+TEST_CASE("little memory bounds the entries that a start must read") {
+  replay::log_facts facts{.log_bytes = 20 * mib, .log_entries = 200'000};
+  CHECK(decide_compaction(facts) == replay::compaction_decision::wait);
+  facts.room = make_plan({40 * mib, unlimited}, {}, 1, 0);
+  CHECK(decide_compaction(facts) == replay::compaction_decision::cut_for_space);
+}
+
 TEST_CASE("a digest carries the capacity") {
   msg::digest_frame frame;
   frame.digest.capacity = {1, 2};
