@@ -299,15 +299,29 @@ boost::asio::awaitable<bool> api_auth::check_password(const basic_credential& gi
   const auto key = cache_key_.sign(verified_text(given, hash));
   if (verified_.use(key))
     co_return true;
+  // After a restart all clients log in at once. Equal credentials share one check, and one place in the queue.
+  if (const auto running = checks_.find(key); running != checks_.end()) {
+    const auto other = running->second;
+    co_await other->changed(0, runtime::clock::time_point::max());
+    if (const auto verdict = other->get())
+      co_return *verdict;
+  }
+  const bool first = checks_.try_emplace(key, std::make_shared<password_check>()).second;
+  std::optional<bool> result;
+  const std::shared_ptr<void> publish(nullptr, [&, this](void*) {
+    if (first)
+      checks_.extract(key).mapped()->set(result);
+  });
   const auto turn = co_await gate_.turn(from);
-  // Many clients may have come with the same password at once; the first one's work serves all.
-  if (verified_.use(key))
-    co_return true;
-  ++counters_.scrypts;
-  auto compare = [password = given.password, hash] { return password_matches(password, hash); };
-  const bool good = co_await on_worker(std::move(compare));
+  bool good = verified_.use(key) != nullptr;
+  if (!good) {
+    ++counters_.scrypts;
+    auto compare = [password = given.password, hash] { return password_matches(password, hash); };
+    good = co_await on_worker(std::move(compare));
+  }
   if (good)
     verified_.put(key, {});
+  result = good;
   co_return good;
 }
 
