@@ -383,6 +383,7 @@ asio::awaitable<std::shared_ptr<websocket>> http_connection::upgrade(const http_
   websocket_limits bounds;
   bounds.message = limits.websocket_message;
   bounds.queue = limits.websocket_queue;
+  bounds.stall = limits.websocket_stall;
   bounds.idle = limits.websocket_idle;
   bounds.part_time = limits.write_time;
   bounds.close_time = limits.linger_time;

@@ -163,7 +163,9 @@ bool websocket_session::send(std::string text) {
 }
 
 bool websocket_session::share(std::shared_ptr<const std::string> text) {
-  if (dead_ || closing_ || bytes() + text->size() > limits_.queue)
+  if (dead_ || closing_)
+    return false;
+  if (bytes() + text->size() > limits_.queue && (writing_ ? clock::now() - write_began_ : clock::duration()) >= limits_.stall)
     return false;
   push(std::move(text));
   pump();
@@ -227,6 +229,7 @@ bool websocket_session::drop_sent() {
 
 void websocket_session::write() {
   writing_ = true;
+  write_began_ = clock::now();
   const auto rest = asio::buffer(std::as_const(out_)) + written_;
   stream_.async_write_some(rest, [self = shared_from_this()](error_code ec, std::size_t count) {
     self->writing_ = false;

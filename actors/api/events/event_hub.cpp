@@ -8,6 +8,7 @@
 #include "store/file_path.hpp"
 #include "util/json_value.hpp"
 #include "util/limit_values.hpp"
+#include "util/memory_budgets.hpp"
 
 #include <boost/asio/post.hpp>
 
@@ -140,10 +141,19 @@ bool event_hub::hand_out(news& one, std::size_t& left) {
   return true;
 }
 
+bool event_hub::hand_out_oldest(std::size_t& left) {
+  if (waiting_.empty() || !hand_out(waiting_.front(), left))
+    return false;
+  waiting_bytes_ -= waiting_.front().bytes;
+  waiting_.pop_front();
+  return true;
+}
+
 void event_hub::hand_out() {
-  std::size_t left = msg::limit_of::event_turn;
-  while (!waiting_.empty() && hand_out(waiting_.front(), left))
-    waiting_.pop_front();
+  constexpr std::size_t catch_up_factor = 16;
+  std::size_t left = msg::limit_of::event_turn * (waiting_.size() > msg::limit_of::events_waiting ? catch_up_factor : 1);
+  while (hand_out_oldest(left)) {
+  }
   if (waiting_.empty() || turn_posted_)
     return;
   turn_posted_ = true;
@@ -158,13 +168,13 @@ void event_hub::hand_out() {
 void event_hub::take(news one) {
   one.number = ++last_number_;
   one.slots = registration_table::slots_of(one.type, one.key);
-  if (waiting_.size() >= msg::limit_of::events_waiting) {
-    waiting_.clear();
-    close_all(try_again, "the event queue overflowed: reconnect");
-    return;
-  }
+  one.bytes += sizeof one;
+  // A full backlog delays whatever produces events, and ends no stream.
+  for (auto unlimited = SIZE_MAX; waiting_bytes_ > msg::budgets().change_backlog;)
+    hand_out_oldest(unlimited);
   const bool first = waiting_.empty();
   waiting_.push_back(std::move(one));
+  waiting_bytes_ += waiting_.back().bytes;
   if (first)
     hand_out();
 }
@@ -185,9 +195,12 @@ void event_hub::publish_relayed(std::string text) {
   const auto held =
       std::make_shared<const parts>(parts{part("Type"), part("Action"), part("Key"), std::move(text)});
   const auto& [type, action, key, whole] = *held;
-  take({.type = type, .action = action, .key = key, .source = held, .make_text = [of = &whole](bool) {
-          return *of;
-        }});
+  take({.type = type,
+        .action = action,
+        .key = key,
+        .source = held,
+        .make_text = [of = &whole](bool) { return *of; },
+        .bytes = whole.size()});
 }
 
 void event_hub::take(const event& e, bool applied) {
@@ -197,7 +210,8 @@ void event_hub::take(const event& e, bool applied) {
         .key = held->key,
         .source = held,
         .make_text = [of = held.get()](bool) { return to_json(*of); },
-        .applied = applied});
+        .applied = applied,
+        .bytes = held->object.size() + held->original.size()});
 }
 
 /// A name of a file is stored apart from other objects, and clients know it by another type and key. Directories tell
@@ -224,6 +238,7 @@ void event_hub::publish_file(const msg::change& change) {
 void event_hub::publish_changes(const msg::changes_ptr& batch) {
   if (sessions_->empty())
     return;
+  const auto size_of = [](const msg::object_ref& object) -> std::size_t { return object ? object->json.size() : 0; };
   for (const auto& change : *batch) {
     if (!msg::public_name(change.prefix).empty())
       publish_file(change);
@@ -234,7 +249,8 @@ void event_hub::publish_changes(const msg::changes_ptr& batch) {
             .source = batch,
             .make_text = [of = &change](bool blank) { return to_json(*of, blank); },
             .owned = change.prefix == installed_model().agents.owned_kind ? change.object.get() : nullptr,
-            .applied = true});
+            .applied = true,
+            .bytes = size_of(change.object) + size_of(change.original)});
   }
 }
 

@@ -11,6 +11,7 @@
 #include "store/cluster_records.hpp"
 #include "util/json_text.hpp"
 #include "util/json_value.hpp"
+#include "util/memory_budgets.hpp"
 
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/use_awaitable.hpp>
@@ -34,8 +35,7 @@ using boost::asio::awaitable;
 constexpr std::uint16_t begin_again = 1012; // "service restart" in the registry of RFC 6455
 constexpr auto object_beat_interval = std::chrono::seconds(5);
 constexpr std::size_t most_waiting_batches = 10'000;
-constexpr std::size_t most_waiting_bytes = std::size_t{16} << 20; ///< of the objects in them
-constexpr std::size_t objects_at_once = 100;                      ///< looked at in one turn of the loop
+constexpr std::size_t objects_at_once = 100; ///< looked at in one turn of the loop
 constexpr std::size_t longest_text_part = std::size_t{64} << 10;
 
 /// What the hub of changes and the reader of the socket tell the stream.
@@ -65,7 +65,7 @@ std::size_t kept_by(const std::vector<msg::change>& batch) {
 bool object_feed::push(const msg::changes_ptr& batch) {
   const auto size = kept_by(*batch);
   const bool room =
-      waiting.empty() || (waiting.size() < most_waiting_batches && bytes + size <= most_waiting_bytes);
+      waiting.empty() || (waiting.size() < most_waiting_batches && bytes + size <= msg::budgets().change_backlog);
   if (room) {
     waiting.push_back(batch);
     bytes += size;
