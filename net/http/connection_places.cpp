@@ -9,7 +9,7 @@ place_limits places_within(std::size_t open_files, std::uint64_t memory) {
   constexpr std::uint64_t a_connection = 80U << 10U;
   place_limits out;
   out.clients = std::min<std::uint64_t>({out.clients, open_files / 2, memory / 2 / a_connection});
-  out.strangers = std::min(out.strangers, open_files / 8);
+  out.strangers = std::min<std::uint64_t>({out.strangers, open_files / 8, memory / 8 / a_connection});
   out.strangers_an_address = std::min(out.strangers_an_address, out.strangers / 2);
   return out;
 }
@@ -65,13 +65,32 @@ void connection_places::send_away(place& one) {
   one.give_way();
 }
 
+/// Null if all are busy or newcomers.
+connection_places::place* connection_places::longest_idle(const holder& of) {
+  const auto found = std::ranges::find_if_not(of.idle, &place::is_newcomer);
+  return found == of.idle.end() ? nullptr : *found;
+}
+
+void connection_places::trim() {
+  const auto kept = std::max<std::size_t>(limits_.strangers_an_address, 1); // so that no holder is erased
+  for (auto& [address, of] : strangers_.by_name)
+    for (place* one = nullptr; of.idle.size() > kept && (one = longest_idle(of)) != nullptr;)
+      send_away(*one);
+}
+
 void connection_places::enter(place& one, const std::string& address) {
-  const auto longest = [](const holder& of) { return of.idle.empty() ? of.busy.front() : of.idle.front(); };
+  place* leaving = nullptr;
   const auto known = strangers_.by_name.find(address);
-  if (known != strangers_.by_name.end() && known->second.size() >= limits_.strangers_an_address)
-    send_away(*longest(known->second));
-  else if (strangers_.count >= limits_.strangers && strangers_.count > 0)
-    send_away(*longest(*greediest(strangers_)));
+  if (known != strangers_.by_name.end() && known->second.idle.size() >= limits_.strangers_an_address)
+    leaving = longest_idle(known->second);
+  if (leaving == nullptr && strangers_.count >= limits_.strangers && strangers_.count > 0) {
+    const auto& most = *greediest(strangers_);
+    leaving = longest_idle(most);
+    if (leaving == nullptr) // the latest request has the least to lose
+      leaving = most.idle.empty() ? most.busy.back() : most.idle.front();
+  }
+  if (leaving != nullptr)
+    send_away(*leaving);
   put(one, holder_of(strangers_, address));
 }
 
@@ -85,6 +104,8 @@ bool connection_places::make_room(const std::string& newcomer) {
   }
   if (clients_.count < limits_.clients)
     return true;
+  if (most->size() <= limits_.guaranteed)
+    return false;
   const auto mine = clients_.by_name.find(newcomer);
   if (mine != clients_.by_name.end() && mine->second.size() >= most->size())
     return false;

@@ -65,6 +65,8 @@ public:
   /// The connection is a member's, which always finds room.
   void of_member(place& one);
   void leave(place& one);
+  /// Applies the limit of each address to connections that were newcomers when it was exceeded.
+  void trim();
 
   /// A request is worked on: idle ones go first.
   void busy(place& one) { move(one, true); }
@@ -93,6 +95,7 @@ private:
 
   static holder& holder_of(crowd& among, const std::string& name);
   static holder* greediest(crowd& among);
+  static place* longest_idle(const holder& of);
   void put(place& one, holder& into);
   static void move(place& one, bool busy);
   void send_away(place& one);

@@ -101,6 +101,10 @@ void http_connection::give_way() {
     abort();
 }
 
+bool http_connection::is_newcomer() const {
+  return !answered_ && !between_ && shared_->now - accepted_at_ < shared_->limits().newcomer_time;
+}
+
 bool http_connection::belongs_to(const std::string& user) {
   if (user_ != user)
     user_ = user;
@@ -170,7 +174,8 @@ asio::awaitable<void> http_connection::serve_http2() {
   origin.local_ip = local_ip_;
   origin.certificate = certificate_;
   http2_ = shared_->options.http2(
-      {*stream_, std::move(origin), [this](const std::string& user) { return belongs_to(user); }});
+      {*stream_, std::move(origin), [this](const std::string& user) { return belongs_to(user); },
+       [this](bool busy) { busy ? shared_->places.busy(*this) : shared_->places.idle(*this); }});
   idle_ = false;
   no_deadline();
   std::string received(static_cast<const char*>(in_.data().data()), in_.size());

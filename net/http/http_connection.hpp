@@ -140,6 +140,7 @@ private:
   asio::awaitable<std::optional<std::size_t>> read_chunked(std::span<std::byte> into);
 
   void give_way() override;
+  [[nodiscard]] bool is_newcomer() const override;
   void begin_body();
   std::size_t take_buffered(std::span<std::byte> into);
   void fail_body(unsigned status, std::string_view message);
@@ -189,6 +190,7 @@ private:
   bool close_after_ = false;
   bool upgraded_ = false;
   bool shut_down_ = false; ///< its last response is with the kernel
+  std::chrono::steady_clock::time_point accepted_at_ = shared_->now;
   std::chrono::steady_clock::time_point busy_since_;
   bool between_ = false;                    ///< between two requests, waiting for the next one's first byte
   bool leaving_ = false;                    ///< told to end while between two requests

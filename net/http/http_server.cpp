@@ -101,6 +101,7 @@ void http_server::state::sweep() {
     auto& common = *self->shared;
     std::erase_if(common.sockets, [](const auto& socket) { return socket.expired(); });
     self->cut_late();
+    common.places.trim();
     self->sweeping = !common.open.empty() || !common.sockets.empty();
     if (self->sweeping)
       self->sweep();
@@ -193,9 +194,10 @@ asio::awaitable<void> http_server::state::accept_loop(tcp::acceptor& acceptor) {
       if (std::exchange(failing, false))
         msg::resolve_error("http_accept_failed");
       take(std::move(socket));
-      // Without handshakes, connections are cheap, and one a turn would leave a crowd waiting behind the downloads.
-      if (!shared->tls)
-        take_queued(acceptor, 256);
+      // One connection a turn would leave a crowd waiting for as many turns of a busy loop. Handshakes have a deadline,
+      // so those that could not begin soon stay in the kernel's backlog.
+      constexpr std::size_t handshakes = 128;
+      take_queued(acceptor, shared->tls ? handshakes - std::min(handshakes, shared->handshaking) : 256);
       continue;
     }
     if (ec == asio::error::connection_aborted)

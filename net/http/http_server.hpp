@@ -38,7 +38,7 @@ struct http_limits {
 
   std::chrono::milliseconds handshake_time{5'000};
   /// A new connection is not closed for another of its address, so that a burst from behind a balancer gets through.
-  std::chrono::milliseconds newcomer_time{5'000};
+  std::chrono::milliseconds newcomer_time{3'000};
   std::chrono::milliseconds first_byte_time{15'000}; ///< from handshake to the first request's first byte
   std::chrono::milliseconds header_time{10'000};     ///< from a head's first byte to its last
   std::chrono::milliseconds idle_time{120'000};      ///< between two requests

@@ -53,6 +53,18 @@ body_source after_first(std::string first, body_source rest) {
       };
 }
 
+/// A forwarded request counts as its user's only once it is answered. A long poll would be a stranger's all its life.
+awaitable<void> count_for_user(authenticator& auth, net::http_exchange& exchange) {
+  try {
+    auto who = auth.cached(exchange.head());
+    if (!who)
+      who = co_await auth.authenticate(exchange.head(), false);
+    if (who)
+      static_cast<void>(exchange.belongs_to(who->name()));
+  } catch (const api_error&) { // the active member decides
+  }
+}
+
 /// Thrown out of a body's source to end the call: the client is gone.
 class client_left : public std::exception {
 public:
@@ -228,6 +240,8 @@ awaitable<bool> request_forwarder::vouched_for(std::shared_ptr<net::http_exchang
 awaitable<void> request_forwarder::answer_somewhere(std::shared_ptr<net::http_exchange> exchange) {
   const auto kept = std::make_shared<repeatable_exchange>(std::move(exchange));
   const auto& head = kept->head();
+  if (!view()->active && asked_to_wait(head) > 0ms)
+    co_await count_for_user(auth_, *kept);
   auto deadline = clock::now() + config_.patience;
   net::http_response refusal;
   // A successor can learn of its role a moment after this member does, so the first retries come quickly.
