@@ -4,6 +4,7 @@
 #include "actors/serving/download_rules.hpp"
 #include "actors/serving/file_client.hpp"
 #include "rebar/boot/locator.hpp"
+#include "util/memory_budgets.hpp"
 #include "util/unique_fd.hpp"
 
 #include <sys/mman.h>
@@ -17,8 +18,6 @@ namespace {
 constexpr std::uint64_t chunk_bytes = std::uint64_t{1} << 20U;
 constexpr std::uint64_t bytes_a_turn = 128 * chunk_bytes;
 constexpr std::uint64_t least_part_bytes = chunk_bytes / 16;
-/// Each takes a file descriptor too.
-constexpr std::size_t most_chunks = 128;
 
 boost::asio::awaitable<std::string> read_content(msg::source& source, std::uint64_t at, std::uint64_t most) {
   auto piece = co_await read_piece(source, at, most);
@@ -78,7 +77,7 @@ boost::asio::awaitable<net::body_part> content_cache::download::next() {
 
 /// A chunk that is being loaded or sent stays, so the limit also bounds what slow clients hold.
 bool content_cache::make_room() {
-  if (chunks_.size() < most_chunks)
+  if (chunks_.size() < msg::budgets().boot_cache / chunk_bytes) // each takes a file descriptor too
     return true;
   const auto oldest = std::ranges::min_element(chunks_, {}, [](const auto& row) {
     return std::pair(row.second.use_count() > 1, row.second->last_use);

@@ -3,6 +3,7 @@
 #include "objects/etag.hpp"
 #include "util/base64.hpp"
 #include "util/http_status.hpp"
+#include "util/memory_budgets.hpp"
 
 #include <fmt/format.h>
 
@@ -93,7 +94,7 @@ std::optional<std::string> small_body_in(const msg::object_view& view, const msg
 std::size_t piece_of_download(std::size_t downloads) {
   constexpr std::size_t largest = std::size_t{256} << 10;
   constexpr std::size_t smallest = std::size_t{16} << 10;
-  constexpr std::size_t all = std::size_t{64} << 20;
+  const auto all = msg::budgets().download_buffers;
   return std::clamp(all / std::max<std::size_t>(downloads, 1), smallest, largest);
 }
 
