@@ -69,6 +69,10 @@ runtime::task serve_boot_request(std::shared_ptr<boot_port> port,
 boot_listener::boot_listener(const boost::asio::any_io_executor& loop, net::http_limits limits)
     : executor(loop) {
   net::http_server_options options;
+  // The clients of this port are addresses. They need no login, and each download takes two file descriptors.
+  limits.places.clients = std::max(limits.places.strangers, limits.places.clients / 4);
+  limits.places.guaranteed = limits.places.strangers_an_address;
+  limits.idle_time = limits.short_idle_time;
   options.limits = limits;
   options.backlog =
       static_cast<int>(msg::limit_of::strangers); // a rack connects at once when its power returns

@@ -18,7 +18,7 @@
 namespace holdfast::api {
 namespace {
 
-// Boot loaders do not repeat a failed request, so it waits for an election to end or an ISO to be unpacked.
+// Not every boot loader repeats a failed request, so it waits for an election to end or an ISO to be unpacked.
 constexpr auto quorum_patience = std::chrono::seconds(5);
 constexpr auto iso_patience = std::chrono::minutes(2);
 constexpr auto retry_pause = std::chrono::milliseconds(100);
@@ -34,6 +34,21 @@ constexpr std::string_view entry_chain =
 
 boot_client client_at(const net::http_head& head, msg::log_time now) {
   return {std::string(net::without_port(head.peer)), now};
+}
+
+std::string boot_address(const net::http_exchange& exchange) {
+  return net::address_owner(net::without_port(exchange.head().peer));
+}
+
+/// Counts the connection as a client's, because a stranger's would be closed for newcomers.
+runtime::task await_boot_place(net::http_exchange& exchange) {
+  const auto end = runtime::clock::now() + std::chrono::seconds(30);
+  while (!exchange.belongs_to(boot_address(exchange))) {
+    if (runtime::clock::now() >= end || exchange.gone())
+      refuse_boot_request(http_status::service_unavailable,
+                          "This member is overloaded with downloads; try again, or use another member");
+    co_await runtime::sleep_for(std::chrono::seconds(1));
+  }
 }
 
 std::string joined_messages(const error_body& error) {
@@ -123,15 +138,17 @@ boot_locator& boot_server::locator() {
 
 runtime::task boot_server::follow_store() {
   constexpr auto slice = std::chrono::milliseconds(50);
+  const std::string no_address;
   for (;;) {
     auto read = co_await parts_.store->read(msg::consistency::local);
     path_failures failures;
-    auto prepare = [this, slice, &failures, view = std::move(read.view)] {
-      const bool complete = !view || locator().prepare(view, slice);
+    bool done = false;
+    const std::function<void()> prepare = [&] {
+      const auto view = std::move(read.view);
+      done = !view || locator().prepare(view, slice);
       failures = locator().take_failures();
-      return complete;
     };
-    const bool done = co_await runtime::offload(lookup_thread_.get_executor(), std::move(prepare));
+    co_await lookup_thread_.run(no_address, prepare);
     for (const auto& [boot_env, failure] : failures)
       if (failures_.allow(boot_env, runtime::clock::now()))
         msg::log_line("boot_path_failed")
@@ -167,8 +184,11 @@ boost::asio::awaitable<boot_server::located> boot_server::locate(exchange_ptr ex
     if (const auto file = find ? std::nullopt : find_replicated(*out.view, path))
       co_return located{nullptr, *file};
     const auto client = client_at(exchange->head(), parts_.now());
-    auto work = [&] { return find ? find(out.view) : locator().locate(out.view, path, client); };
-    out.where = co_await runtime::offload(lookup_thread_.get_executor(), std::move(work));
+    const std::function<void()> work = [&] {
+      out.where = find ? find(out.view) : locator().locate(out.view, path, client);
+    };
+    const auto address = boot_address(*exchange);
+    co_await lookup_thread_.run(address, work);
     const auto* pending = std::get_if<pending_iso>(&out.where);
     if (pending == nullptr)
       co_return out;
@@ -185,13 +205,17 @@ boost::asio::awaitable<boot_server::located> boot_server::locate(exchange_ptr ex
 // The pool starts its next piece of work from the loop, whose turns are long during many downloads. So cheap work
 // is done on the lookup thread, which takes one piece after another by itself.
 runtime::task boot_server::run_metered(exchange_ptr exchange, std::function<void()> work) {
-  auto attempt = [&work] { return serving::completes_within(4 * serving::loop_budget(), work); };
-  const bool done = co_await runtime::offload(lookup_thread_.get_executor(), attempt);
+  const auto client = boot_address(*exchange);
+  bool done = false;
+  const std::function<void()> attempt = [&] {
+    done = serving::completes_within(4 * serving::loop_budget(), work);
+  };
+  co_await lookup_thread_.run(client, attempt);
   if (done)
     co_return;
   std::chrono::nanoseconds spent{};
-  const auto client = net::address_owner(net::without_port(exchange->head().peer));
-  co_await workers_.run(client, exchange, spent, std::move(work));
+  const work_terms terms{.unlimited = true}; // waiting_ bounds them
+  co_await workers_.run(client, exchange, spent, std::move(work), terms);
 }
 
 boost::asio::awaitable<boot_server::boot_content> boot_server::content_of(exchange_ptr exchange,
@@ -317,6 +341,8 @@ runtime::task boot_server::serve(exchange_ptr exchange, bool encrypted) {
   const auto& head = exchange->head();
   if (head.path.size() > longest_boot_path)
     refuse_boot_request(http_status::bad_request, "The path is too long");
+  if (!encrypted) // the API port keeps its places for users
+    co_await await_boot_place(*exchange);
   // A request goes on after its connection was closed for another's sake, so the limit on connections is not enough.
   if (waiting_ >= msg::limit_of::waiting_work_in_all)
     refuse_boot_request(http_status::service_unavailable, "Too many requests are waiting; try again");

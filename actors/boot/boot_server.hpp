@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/boot/content_cache.hpp"
+#include "actors/boot/lookup_thread.hpp"
 #include "actors/runtime/tasks.hpp"
 #include "actors/serving/download_rules.hpp"
 #include "actors/serving/file_client.hpp"
@@ -75,7 +76,7 @@ private:
   std::size_t waiting_ = 0; ///< requests whose content is not known yet
   net::log_limiter failures_{std::chrono::minutes(1), 32};
   work_pool workers_;
-  boost::asio::thread_pool lookup_thread_{1};
+  lookup_thread lookup_thread_;
 };
 
 } // namespace holdfast::api

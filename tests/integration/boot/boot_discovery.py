@@ -42,6 +42,14 @@ def test_registration(server, _):
     equal(server.call("GET", key_of(machine))["Name"], "new.example.com")
 
 
+def test_many_hardware_addresses(server, _):
+    macs = [f"52:54:01:00:{number >> 8:02x}:{number & 255:02x}" for number in range(1025)]
+    equal(status_of(discovery(server), "POST", "machines", {"Name": "many", "HardwareAddrs": macs}), 422)
+    machine = discovery(server).call("POST", "machines", {"Name": "many", "HardwareAddrs": macs[:-1]})
+    server.change(key_of(machine), HardwareAddrs=macs)
+    server.call("DELETE", key_of(machine))
+
+
 def test_default_workflow(server, _):
     """The machine continues with the token from its own boot file, and the workflow's task gets its claims."""
     env = server.bootenv({"{{.Machine.Path}}/control.sh": "{{.GenerateInfiniteToken}}"})
@@ -146,5 +154,5 @@ if __name__ == "__main__":
         only = start_server(place)
         only.serve_unknown({"token": "{{.GenerateToken}}", "lasting": "[{{.GenerateInfiniteToken}}]"})
         run_tests((test_registration, test_default_workflow, test_expiry_and_revocation, test_assignments_gain_nothing,
-                   test_existing_machines_are_safe, test_other_routes_are_refused),
+                   test_existing_machines_are_safe, test_many_hardware_addresses, test_other_routes_are_refused),
                   only, Cli(sys.argv[2], place.path / "home"), chosen=sys.argv[3:])

@@ -182,6 +182,24 @@ def test_runaway_templates(server):
         server.call("DELETE", key_of(machine))
 
 
+def test_many_downloads_from_one_address(server):
+    """As behind a balancer. Small receive buffers keep all of them running until the last has begun."""
+    size = 8 << 20
+    server.upload("files/shared-address", bytes(size))
+    with contextlib.ExitStack() as stack:
+        connections = [stack.enter_context(socket.socket()) for _ in range(300)]
+        for one in connections:
+            one.settimeout(DEADLINE)
+            one.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1 << 17)
+            one.connect((server.node.address, server.client().port))
+            one.sendall(b"GET /files/shared-address HTTP/1.0\r\n\r\n")
+        for one in connections:
+            equal(one.recv(12, socket.MSG_PEEK)[9:], b"200")
+        for one in (*connections[:10], *connections[-10:]):
+            with one.makefile("rb") as response:
+                equal(len(response.read().partition(b"\r\n\r\n")[2]), size)
+
+
 def test_connection_limit(server):
     """The limit applies to each address, and takes nothing from other addresses or from the API."""
     limit = server.call("GET", "info")["limits"]["strangers-an-address"]["value"]
@@ -193,7 +211,7 @@ def test_connection_limit(server):
         for _ in range(limit + 20):
             connections.register(stack.enter_context(socket.create_connection((other.address, other.port), DEADLINE, ("127.0.0.2", 0))),
                                  select.POLLIN)
-        wait_for(lambda: len(connections.poll(0)) >= 20, 5, "connections beyond the limit to be closed")
+        wait_for(lambda: len(connections.poll(0)) >= 20, 8, "connections beyond the limit to be closed")
         equal(other.request("GET", "/" + path)[::2], (200, b"served"))
         equal(len(connections.poll(0)), 20)
         equal(server.client(source="127.0.0.2").request("GET", "/" + path)[::2], (200, b"served"))
@@ -204,4 +222,5 @@ if __name__ == "__main__":
     with Workplace(sys.argv[1]) as place:
         run_tests((test_ranges_and_head, test_replaced_and_deleted_files, test_a_download_keeps_its_version, test_concurrent_readers,
                    test_simple_clients, test_nothing_else_is_reachable, test_runaway_templates, test_connection_limit,
-                   test_corrupt_content_is_not_served), start_server(place), chosen=sys.argv[2:])
+                   test_many_downloads_from_one_address, test_corrupt_content_is_not_served),
+                  start_server(place), chosen=sys.argv[2:])

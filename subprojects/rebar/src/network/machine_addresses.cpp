@@ -109,6 +109,20 @@ void check_claimed_addresses(transaction_draft& draft, const write_request& requ
     refuse_address("machines", key, ip, "another machine");
 }
 
+/// Boot requests wait while a path is rendered for each address. A list that is longer already may stay so.
+void check_address_count(const json::value* before, const json::value& after) {
+  constexpr std::size_t most = 1024;
+  const auto count = json::array_at(after, "HardwareAddrs").size();
+  if (count > most && (before == nullptr || count > json::array_at(*before, "HardwareAddrs").size()))
+    throw api_error({"machines",
+                     json::string_at(after, "Uuid"),
+                     "ValidationError",
+                     {fmt::format("HardwareAddrs has {} entries, but only a user who may update all machines "
+                                  "can set more than {}: list the interfaces that boot",
+                                  count, most)},
+                     http_status::unprocessable_content});
+}
+
 } // namespace
 
 void follow_addresses(transaction_draft& draft, const write_request& request, const json::value* before,
@@ -121,8 +135,10 @@ void follow_addresses(transaction_draft& draft, const write_request& request, co
     for (const auto& mac : hardware_addresses(*before))
       added.erase(mac);
   if (const auto* asker = request.asker;
-      asker != nullptr && (!asker->may("machines", "update", "") || asker->hides_some("machines")))
+      asker != nullptr && (!asker->may("machines", "update", "") || asker->hides_some("machines"))) {
+    check_address_count(before, after);
     check_claimed_addresses(draft, request, after, added, moved);
+  }
   for (auto mac = added.begin(); mac != added.end() && ip_address(after).empty(); ++mac)
     if (const auto held = addresses_of_host(draft.base(), *mac, request.now);
         !held.empty() && machines_with(draft.base(), {*mac}).empty() &&
