@@ -106,7 +106,7 @@ runtime::task key_expiry::claim() {
 
 runtime::task key_expiry::expire(msg::view_ptr view) {
   transaction_draft draft(view);
-  for (const auto& one : deadlines_.due(runtime::clock::now(), expiry_batch)) {
+  for (const auto& one : deadlines_.due(horizon_.advance(runtime::clock::now()), expiry_batch)) {
     if (has_revision(*view, msg::keys_prefix, one.key, one.revision))
       remove_key(draft, one.key);
     else if (one.revision <= view->applied_index())
