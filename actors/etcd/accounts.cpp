@@ -44,9 +44,7 @@ account_ptr account_of_name(const msg::object_view& view, const std::string& nam
 }
 
 status login_refusal(const msg::login_result& result) {
-  if (result.status == msg::outcome::throttled)
-    return errors::too_many_requests;
-  if (result.status == msg::outcome::unavailable)
+  if (result.status == msg::outcome::throttled || result.status == msg::outcome::unavailable)
     return {code::unavailable, result.advice};
   return result.advice.empty() ? errors::authentication_failed
                                : status(code::invalid_argument, result.advice);
@@ -89,7 +87,7 @@ boost::asio::awaitable<std::string> account_cache::issue_token(const etcd_parts&
     throw status(errors::authentication_failed);
   // Requests that have timed out stay in the mailbox of a suspended actor, so they count until they are destroyed.
   if (std::cmp_greater(pending_logins_.use_count(), msg::limit_of::waiting_work_in_all))
-    throw status(errors::too_many_requests);
+    throw status(errors::overloaded);
   const auto counted = std::make_shared<std::pair<msg::login_request, std::shared_ptr<void>>>(
       msg::login_request{request.name(), request.password(), std::move(peer)}, pending_logins_);
   const msg::login_request_ptr login(counted, &counted->first);

@@ -26,6 +26,7 @@ void queued_call::require_success() const {
 void queued_call::complete() {
   progress = stage::done;
   client.reset();
+  under_way = {};
   changes.set(true);
 }
 
@@ -35,47 +36,68 @@ bool queued_call::is_idempotent() const {
          classify(request) != request_class::sequenced;
 }
 
-std::deque<call_ptr>& call_queue::line_of(const queued_call& call) {
-  return call.call.request().has_lease_keep_alive() ? renewals_ : others_;
+void call_queue::wake(call_lane lane) {
+  arrivals(lane).set(true);
+  if (lane != call_lane::renewal)
+    changes.set(true);
+}
+
+void call_queue::wake_all() {
+  for (const auto lane : call_lanes)
+    wake(lane);
 }
 
 void call_queue::push(const call_ptr& call) {
-  call->deadline = runtime::clock::now() + call_patience;
-  auto& line = line_of(*call);
-  while (!line.empty() &&
-         line.front()->progress == queued_call::stage::done) // nobody takes them without a leader
-    line.pop_front();
-  line.push_back(call);
-  changes.set(true);
+  constexpr std::size_t light_calls = 2;
+  call->arrived = runtime::clock::now();
+  if (!call->call.request().has_lease_keep_alive()) {
+    call->under_way = take_share(under_way_, call->user, 1);
+    call->lane = call->under_way.user_total() <= light_calls ? call_lane::light : call_lane::bulk;
+  }
+  auto& calls = line_of(call->lane).calls;
+  while (!calls.empty() &&
+         calls.front()->progress == queued_call::stage::done) // nobody takes them without a leader
+    calls.pop();
+  calls.push_back(call->user, call);
+  wake(call->lane);
 }
 
-runtime::task call_queue::wait_for(call_ptr call) {
+runtime::clock::time_point call_queue::deadline_of(const queued_call& call) const {
+  constexpr std::chrono::seconds busy_patience{7}; // etcd's default request timeout
+  return call.arrived + (role_.has_leader() && !call.obstacle ? busy_patience : call_patience);
+}
+
+void call_queue::refuse(queued_call& call) const {
+  call.set_error(call.obstacle.value_or(role_.has_leader() ? errors::overloaded : errors::no_leader));
+  call.call.Clear();
+  call.complete();
+}
+
+runtime::task call_queue::wait_for(call_ptr call) const {
   using stage = queued_call::stage;
-  const auto outcome_deadline = call->deadline + 2 * call_patience;
+  const auto first_look = call->arrived + call_patience;
+  const auto outcome_deadline = call->arrived + 3 * call_patience;
   while (call->progress != stage::done) {
     const auto now = runtime::clock::now();
-    if (call->progress == stage::queued && now >= call->deadline) {
-      call->set_error(call->obstacle);
-      call->call.Clear();
-      call->complete();
+    const auto deadline = now < first_look ? first_look : deadline_of(*call);
+    if (call->progress == stage::queued && now >= deadline) {
+      refuse(*call);
     } else if (now >= outcome_deadline) {
       throw status(errors::timed_out); // whoever runs it still writes its result
     } else {
-      const auto until = now < call->deadline ? call->deadline : outcome_deadline;
+      const auto until = now < deadline ? deadline : outcome_deadline;
       co_await call->changes.changed(call->changes.version(), until);
     }
   }
 }
 
-call_ptr call_queue::pop(std::deque<call_ptr>& from) {
-  while (!from.empty()) {
-    auto call = std::move(from.front());
-    from.pop_front();
+call_ptr call_queue::pop(call_lane lane) {
+  for (auto& calls = line_of(lane).calls; !calls.empty();) {
+    auto call = calls.pop();
     if (call->progress == queued_call::stage::done)
       continue;
-    if (runtime::clock::now() >= call->deadline || (call->client && call->client->is_over())) {
-      call->set_error(call->obstacle);
-      call->complete();
+    if (runtime::clock::now() >= deadline_of(*call) || (call->client && call->client->is_over())) {
+      refuse(*call);
       continue;
     }
     call->progress = queued_call::stage::running;
@@ -84,21 +106,39 @@ call_ptr call_queue::pop(std::deque<call_ptr>& from) {
   return nullptr;
 }
 
-void call_queue::put_back(const std::vector<call_ptr>& calls, const status& obstacle) {
+call_ptr call_queue::pop_other() {
+  auto call = pop(bulk_is_next_ ? call_lane::bulk : call_lane::light);
+  if (!call)
+    return pop(bulk_is_next_ ? call_lane::light : call_lane::bulk);
+  bulk_is_next_ = !bulk_is_next_;
+  return call;
+}
+
+runtime::clock::time_point call_queue::oldest_renewal() {
+  auto oldest = runtime::clock::time_point::max();
+  line_of(call_lane::renewal).calls.each_first([&oldest](const call_ptr& call) {
+    oldest = std::min(oldest, call->arrived);
+  });
+  return oldest;
+}
+
+void call_queue::put_back(const std::vector<call_ptr>& calls, const std::optional<status>& obstacle) {
   for (auto at = calls.rbegin(); at != calls.rend(); ++at) {
     auto& call = **at;
-    call.set_error(obstacle);
+    call.set_error(obstacle.value_or(errors::overloaded));
     call.obstacle = obstacle;
     call.progress = queued_call::stage::queued;
     call.changes.set(true);
-    line_of(call).push_front(*at);
+    line_of(call.lane).calls.push_front(call.user, *at);
+    wake(call.lane);
   }
-  changes.set(true);
 }
 
 void call_queue::fail_unknown(const std::vector<call_ptr>& calls) {
   std::vector<call_ptr> repeated;
   for (const auto& call : calls) {
+    if (call->progress != queued_call::stage::running)
+      continue;
     if (call->is_idempotent()) {
       repeated.push_back(call);
     } else {
@@ -106,7 +146,7 @@ void call_queue::fail_unknown(const std::vector<call_ptr>& calls) {
       call->complete();
     }
   }
-  put_back(repeated, errors::no_leader);
+  put_back(repeated);
 }
 
 } // namespace holdfast::etcd

@@ -9,14 +9,28 @@
 
 namespace holdfast::etcd {
 
+/// Runs `work` on the loop if it is short, and otherwise again from its beginning on `workers`, in `user`'s turn.
+/// Throws what it throws, or status.
+runtime::task compute_on(api::work_pool& workers, const api::work_terms& terms, const std::string& user,
+                         const std::function<void()>& work);
+
+/// For writes and renewals. The limits on calls bound the work that waits.
+inline const api::work_terms urgent_work{.unlimited = true, .foreground = true};
+
 struct context {
   context(etcd_parts from, std::shared_ptr<client_budgets> shared_budgets, task_starter start_task)
       : parts(std::move(from)), budgets(std::move(shared_budgets)),
         source(*parts.store, role, std::move(start_task)) {}
 
-  /// Runs `work` on the loop if it is short, and otherwise again from its beginning on a worker, in `user`'s turn.
-  /// Throws what it throws, or status.
-  runtime::task compute(const std::string& user, const std::function<void()>& work);
+  /// For work that a write may wait for.
+  runtime::task compute(const std::string& user, const std::function<void()>& work) {
+    return compute_on(workers, urgent_work, user, work);
+  }
+  /// Sends what `read` returns, which is the same each time; nothing if that is empty. False if the user has had no
+  /// memory for it within `patience`. Throws as compute_on().
+  boost::asio::awaitable<bool> send_read(rpc& call, const std::string& user,
+                                         const std::function<std::string()>& read,
+                                         std::chrono::milliseconds patience);
 
   /// Logs the missing permission, if `error` is a denial.
   void log_if_denied(const std::string& user, const status& error);
@@ -27,6 +41,8 @@ struct context {
   keyspace_source source;
   account_cache accounts;
   api::work_pool workers{2};
+  /// Of normal priority, because a watch that falls too far behind is cancelled by a compaction.
+  api::work_pool watch_workers{2};
   net::log_limiter denials{std::chrono::seconds(10), 64}; ///< by user
 };
 

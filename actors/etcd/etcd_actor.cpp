@@ -48,8 +48,8 @@ private:
 
 net::http_response etcd_http_error(unsigned number, std::string_view message,
                                    const net::http_head* /*head*/) {
-  const auto what = number == http_status::service_unavailable ? etcd::code::resource_exhausted
-                                                               : etcd::code::invalid_argument;
+  const auto what =
+      number == http_status::service_unavailable ? etcd::code::unavailable : etcd::code::invalid_argument;
   // The others arise after the call has run.
   const bool outcome_unknown =
       number == http_status::gateway_timeout || number == http_status::internal_server_error;

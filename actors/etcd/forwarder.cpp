@@ -45,12 +45,18 @@ const std::string& forwarder::key_in(const store_state& state) {
   return key_;
 }
 
-std::vector<call_ptr> forwarder::take_batch() {
+std::string forwarder::user_of(const store_state& state, const pb::Call& call) {
+  try {
+    return shared_.accounts.identify(state, call.credentials())->name();
+  } catch (const status&) { // the sequencer refuses it
+    return {};
+  }
+}
+
+std::vector<call_ptr> forwarder::take_batch(call_lane lane) {
   std::vector<call_ptr> batch;
   for (std::size_t bytes = 0; bytes < limits::mib && std::ssize(batch) < calls_per_post;) {
-    auto call = queue_.pop_renewal();
-    if (!call)
-      call = queue_.pop_other();
+    auto call = queue_.pop(lane);
     if (!call)
       break;
     if (call->forwarded) {
@@ -92,25 +98,32 @@ std::optional<net::http_url> forwarder::prepare() {
   return url;
 }
 
-runtime::task forwarder::send_batches() {
+runtime::task forwarder::send_batches(call_lane lane) {
+  auto& arrivals = queue_.arrivals(lane);
   for (;;) {
-    const auto seen = queue_.changes.version();
+    const auto seen = arrivals.version();
     if (shared_.role.is_active()) {
       co_await shared_.role.changes.changed(shared_.role.changes.version(),
                                             runtime::clock::time_point::max());
-    } else if (queue_.empty()) {
-      co_await queue_.changes.changed(seen, runtime::clock::time_point::max());
+    } else if (queue_.empty(lane)) {
+      co_await arrivals.changed(seen, runtime::clock::time_point::max());
     } else {
       const auto role_seen = shared_.role.changes.version();
-      auto sending = send(take_batch());
-      const bool sent = co_await std::move(sending);
+      auto batch = take_batch(lane);
+      bool sent = false;
+      try {
+        sent = co_await send(batch);
+      } catch (const std::bad_alloc&) {
+        queue_.fail_unknown(batch);
+      }
+      batch.clear();
       if (!sent)
         co_await shared_.role.changes.changed(role_seen, runtime::clock::now() + 25ms);
     }
   }
 }
 
-awaitable<bool> forwarder::send(std::vector<call_ptr> batch) {
+awaitable<bool> forwarder::send(const std::vector<call_ptr>& batch) {
   if (batch.empty())
     co_return true;
   auto state = co_await shared_.source.applied();
@@ -129,9 +142,10 @@ awaitable<bool> forwarder::send(std::vector<call_ptr> batch) {
   request.body = calls.SerializeAsString();
   request.cancel = std::make_shared<net::client_cancel>();
   const auto entry = flights_.insert(flights_.end(), {shared_.role.active_id(), request.cancel});
+  std::shared_ptr<void> in_flight(nullptr, [this, entry](void*) { flights_.erase(entry); });
   auto posting = client_->send(*url, std::move(request), post_time, 2 * limits::buffered);
   const auto response = co_await std::move(posting);
-  flights_.erase(entry);
+  in_flight.reset();
   if (!response.failure && response.status == http_status::ok)
     co_return co_await take_results(batch, response.body);
   if (response.failure ? response.failure.sent
@@ -219,16 +233,20 @@ runtime::task forwarder::receive(std::shared_ptr<net::http_exchange> exchange) {
   pb::Calls calls;
   const std::function<void()> parse = [&] { parse_batch(*body, body->size() / 4, calls); };
   co_await shared_.compute(forwarder_name, parse);
+  state = co_await shared_.source.applied();
   std::vector<call_ptr> batch;
   for (auto& one : *calls.mutable_calls()) {
     const auto& call = batch.emplace_back(std::make_shared<queued_call>());
     call->call = std::move(one);
     call->forwarded = true;
+    if (state)
+      call->user = user_of(*state, call->call);
     queue_.push(call);
   }
+  state.reset();
   pb::Results results;
   for (const auto& call : batch) {
-    co_await call_queue::wait_for(call);
+    co_await queue_.wait_for(call);
     *results.add_results() = std::move(call->result);
   }
   response.status = http_status::ok;

@@ -21,7 +21,7 @@ public:
       : shared_(shared), queue_(queue), loop_(std::move(loop)) {}
 
   /// These two run as long as the actor. Each send_batches() has one batch in flight.
-  runtime::task send_batches();
+  runtime::task send_batches(call_lane lane);
   runtime::task cancel_late_batches();
 
   /// On the active member.
@@ -35,11 +35,13 @@ private:
     std::optional<runtime::clock::time_point> replaced_at{};
   };
 
-  [[nodiscard]] std::vector<call_ptr> take_batch();
+  [[nodiscard]] std::vector<call_ptr> take_batch(call_lane lane);
   [[nodiscard]] std::optional<net::http_url> prepare();
   /// False if the calls should wait before they are sent again.
-  boost::asio::awaitable<bool> send(std::vector<call_ptr> batch);
+  boost::asio::awaitable<bool> send(const std::vector<call_ptr>& batch);
   boost::asio::awaitable<bool> take_results(const std::vector<call_ptr>& batch, const std::string& body);
+  /// Empty if the credentials are not valid.
+  [[nodiscard]] std::string user_of(const store_state& state, const pb::Call& call);
   [[nodiscard]] const std::string& key_in(const store_state& state);
 
   context& shared_;

@@ -57,7 +57,8 @@ class grpc_session final : public net::http2_session, public std::enable_shared_
 public:
   grpc_session(port_ptr port, net::http2_connection connection)
       : port_(std::move(port)), stream_(connection.stream), belongs_to_(std::move(connection.belongs_to)),
-        origin_(port_->origin_of(connection.origin)), timer_(stream_.get_executor()) {
+        set_busy_(std::move(connection.set_busy)), origin_(port_->origin_of(connection.origin)),
+        timer_(stream_.get_executor()) {
     nghttp2_session* made = nullptr;
     if (nghttp2_session_server_new2(&made, callbacks(), this, options()) != 0)
       throw std::bad_alloc();
@@ -179,8 +180,11 @@ private:
 
   static int on_headers_begin(nghttp2_session* /*session*/, const nghttp2_frame* frame, void* me) {
     const auto id = frame->hd.stream_id;
-    if (opens_call(*frame))
-      of(me).calls_.emplace(id, std::make_shared<http2_call>(of(me).origin_, of(me), id));
+    if (!opens_call(*frame))
+      return 0;
+    if (of(me).calls_.empty())
+      of(me).set_busy_(true);
+    of(me).calls_.emplace(id, std::make_shared<http2_call>(of(me).origin_, of(me), id));
     return 0;
   }
 
@@ -279,6 +283,8 @@ private:
     if (const auto found = calls_.extract(id)) {
       found.mapped()->session = nullptr;
       found.mapped()->close();
+      if (calls_.empty())
+        set_busy_(false);
     }
   }
 
@@ -366,6 +372,7 @@ private:
   port_ptr port_;
   net::tls_stream& stream_; ///< of the connection, which lives until run() returns
   std::function<bool(const std::string&)> belongs_to_;
+  std::function<void(bool)> set_busy_;
   std::shared_ptr<const call_origin> origin_;
   std::map<std::int32_t, std::shared_ptr<http2_call>> calls_;
   std::unique_ptr<nghttp2_session, decltype(&nghttp2_session_del)> session_{nullptr, nghttp2_session_del};

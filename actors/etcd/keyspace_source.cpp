@@ -90,7 +90,7 @@ boost::asio::awaitable<state_ptr> keyspace_source::read(msg::consistency how,
       throw status(code::unavailable,
                    "the active member has not opened the etcd keyspace: set --etcd-port on every member");
     if (now >= deadline)
-      throw status(errors::no_leader);
+      throw status(role_.has_leader() ? errors::overloaded : errors::no_leader);
     state.reset();
     co_await changes.changed(seen, std::min(deadline, now + std::chrono::milliseconds(25)));
   }

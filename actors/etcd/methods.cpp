@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
 
 namespace holdfast::etcd {
 
@@ -71,6 +72,8 @@ void call_headers::take(std::string_view name, std::string_view value) {
     verb = value;
   } else if (name == ":path") {
     path = value;
+  } else if (name == "content-length") {
+    std::from_chars(value.data(), value.data() + value.size(), content_length);
   } else if (name == "content-type") {
     how = value.starts_with("application/grpc") ? encoding::grpc : encoding::json;
   } else if (name == "token" || name == "grpc-metadata-token" || name == "authorization") {

@@ -37,6 +37,7 @@ struct call_headers {
   std::string verb;
   std::string path;
   std::string token;
+  std::size_t content_length = 0;
   encoding how = encoding::json;
   bool from_browser = false;
   bool requires_leader = false;

@@ -1,5 +1,6 @@
 #include "actors/etcd/rpc.hpp"
 
+#include "actors/serving/wait_for_room.hpp"
 #include "net/address.hpp"
 #include "util/ip_text.hpp"
 #include "util/json_text.hpp"
@@ -9,7 +10,7 @@ namespace holdfast::etcd {
 share take_share(net::byte_budget& of, const std::string& user, std::size_t amount) {
   share out(of, user);
   if (!out.resize(amount))
-    throw status(errors::too_many_requests);
+    throw status(errors::overloaded);
   return out;
 }
 
@@ -33,13 +34,28 @@ void rpc::route() {
 
 void rpc::admit(client_budgets& budgets, const std::string& user) {
   if (user.empty()) {
-    call_share_ = take_share(budgets.anonymous_calls, net::address_owner(net::without_port(origin->peer)), 1);
+    const bool checks_health = what->handler == service::health || what->handler == service::version;
+    call_share_ = take_share(checks_health ? budgets.health_calls : budgets.anonymous_calls,
+                             net::address_owner(net::without_port(origin->peer)), 1);
     return;
   }
   if (!closed_ && !belongs_to(user))
-    throw status(errors::too_many_requests);
-  call_share_ = take_share(budgets.calls, user, 1);
+    throw status(errors::overloaded);
+  call_share_ =
+      take_share(what->handler == service::keep_alive ? budgets.renewal_calls : budgets.calls, user, 1);
   input_share_.emplace(budgets.requests, user);
+  announced_ = &budgets.announced;
+  user_ = user;
+}
+
+std::size_t rpc::announced_size() const {
+  constexpr std::size_t grpc_prefix = 5;
+  if (headers.how == encoding::json || input_.size() < grpc_prefix)
+    return headers.content_length;
+  std::size_t size = 0;
+  for (const char byte : std::string_view(input_).substr(1, grpc_prefix - 1))
+    size = size << 8U | static_cast<unsigned char>(byte);
+  return size;
 }
 
 std::size_t rpc::input_limit() const {
@@ -50,14 +66,18 @@ std::size_t rpc::input_limit() const {
 
 bool rpc::reserve_input(std::size_t bytes) {
   if (input_share_ && !input_share_->resize(bytes <= client_budgets::free_bytes ? 0 : bytes))
-    finish(errors::too_many_requests);
+    finish(errors::overloaded);
   return !is_over();
 }
 
 void rpc::add_input(std::string_view bytes) {
   if (input_ended_ || !reserve_input(input_.size() + bytes.size()))
     return;
-  input_.append(bytes);
+  try {
+    input_.append(bytes);
+  } catch (const std::bad_alloc&) { // it must not pass through nghttp2
+    finish(errors::out_of_memory);
+  }
   wake();
 }
 
@@ -89,6 +109,13 @@ boost::asio::awaitable<std::string> rpc::sole_message() {
     const auto seen = version();
     if (is_over())
       throw status(errors::stopped);
+    // Flow control holds the rest of a large request back meanwhile.
+    if (const auto size = announced_size(); announced_ != nullptr && !input_ended_ &&
+                                            size > client_budgets::free_bytes && size <= input_limit()) {
+      announced_share_ = share(*std::exchange(announced_, nullptr), user_);
+      co_await serving::wait_for_room(announced_share_, size, serving::body_patience);
+      continue;
+    }
     if (const auto message = take_message()) {
       std::string out(*message);
       input_ended_ = true;
@@ -109,7 +136,7 @@ void rpc::send(std::string bytes, share memory) {
   if (is_over())
     return;
   responded_ = true;
-  if (bytes.size() > client_budgets::free_bytes)
+  if (bytes.size() > msg::budgets().etcd_uncounted)
     output_share_ = std::move(memory);
   if (output_.empty())
     output_ = std::move(bytes);
@@ -130,10 +157,23 @@ void rpc::mark_sent(std::size_t bytes) {
     wake();
 }
 
+/// etcd's Go client ends a watch for good after "etcdserver: no leader", and after any text of etcd's own from the login
+/// that precedes each stream. With the same code and another text, it tries again.
+status rpc::worded_for_retry(status error) const {
+  constexpr std::string_view known = "etcdserver: ";
+  if (error.number != code::unavailable || headers.how != encoding::grpc || !error.message.starts_with(known))
+    return error;
+  const bool logs_in = headers.path.ends_with("/Authenticate"); // it may not have been routed
+  const bool ends_watch = error.message == errors::no_leader.text
+                              ? !headers.requires_leader && (logs_in || headers.path.ends_with("/Watch"))
+                              : logs_in;
+  return ends_watch ? status(code::unavailable, error.message.substr(known.size())) : error;
+}
+
 void rpc::finish(const status& result) {
   if (is_over())
     return;
-  result_ = result;
+  result_ = worded_for_retry(result);
   if (!result.ok() && what != nullptr && what->handler == service::health)
     output_ = msg::json_object().text("health", "false").text("reason", result.message).take();
   else if (!result.ok() && headers.how == encoding::json)

@@ -8,6 +8,7 @@
 #include "etcd/limits.hpp"
 #include "net/http/byte_budget.hpp"
 #include "net/http/http_exchange.hpp"
+#include "util/memory_budgets.hpp"
 
 namespace holdfast::etcd {
 
@@ -17,18 +18,24 @@ using share = net::byte_budget::share;
 [[nodiscard]] share take_share(net::byte_budget& of, const std::string& user, std::size_t amount);
 
 struct client_budgets {
-  /// Smaller messages are not counted: the number of calls bounds them.
+  /// Smaller requests are not counted: the number of calls bounds them.
   static constexpr std::size_t free_bytes = 32 * limits::kib;
 
   net::byte_budget calls{limits::calls_per_user, limits::calls};
   net::byte_budget anonymous_calls{limits::anonymous_calls_per_address, limits::anonymous_calls};
+  /// Renewals and health checks count apart, so that other calls cannot keep them out.
+  net::byte_budget renewal_calls{limits::calls_per_user, limits::calls};
+  net::byte_budget health_calls{limits::anonymous_calls_per_address, limits::anonymous_calls};
   net::byte_budget watches{limits::watches_per_user, limits::watches};
-  net::byte_budget requests{limits::buffered_per_user, limits::buffered};
-  net::byte_budget responses{limits::buffered_per_user, limits::buffered};
+  msg::memory_budgets::shared buffers = msg::budgets().etcd_buffers;
+  net::byte_budget requests{buffers.each, buffers.all};
+  /// A large request waits for room here before it is read. The other half of `requests` is for what arrives unasked.
+  net::byte_budget announced{buffers.each / 2, buffers.all / 2};
+  net::byte_budget responses{buffers.each, buffers.all};
 
   /// Throws status.
   [[nodiscard]] share reserve_response(const std::string& user, std::size_t bytes) {
-    return bytes <= free_bytes ? share() : take_share(responses, user, bytes);
+    return bytes <= msg::budgets().etcd_uncounted ? share() : take_share(responses, user, bytes);
   }
 };
 
@@ -70,7 +77,7 @@ public:
   /// Only the first call counts.
   void finish(const status& result);
   /// The client has not taken the last responses yet.
-  [[nodiscard]] bool is_congested() const { return unsent().size() >= 16 * limits::kib; }
+  [[nodiscard]] bool is_congested() const { return unsent().size() >= msg::budgets().etcd_uncounted / 2; }
   /// Nothing more can be sent.
   [[nodiscard]] bool is_over() const { return closed_ || result_.has_value(); }
 
@@ -99,6 +106,10 @@ public:
   void drain();
 
 private:
+  /// Of the first message; 0 if that is not known.
+  [[nodiscard]] std::size_t announced_size() const;
+  [[nodiscard]] status worded_for_retry(status error) const;
+
   /// The actor has used up the input.
   virtual void request_input() = 0;
   /// There is more to send, or a result.
@@ -112,7 +123,10 @@ private:
   std::size_t sent_ = 0; ///< bytes of output_
   std::optional<status> result_;
   share call_share_;
-  std::optional<share> input_share_; ///< of a user's call
+  std::optional<share> input_share_;      ///< of a user's call
+  net::byte_budget* announced_ = nullptr; ///< set until a user's call has waited for room
+  std::string user_;
+  share announced_share_;
   share output_share_;
   bool input_ended_ = false;
   bool responded_ = false;

@@ -10,7 +10,7 @@ namespace holdfast::etcd {
 
 namespace {
 
-constexpr int batches_in_flight = 2;
+constexpr int batches_in_flight = 2; ///< for each lane
 
 /// True if it was not the actor's end.
 bool log_task_failure(const std::exception_ptr& thrown) {
@@ -52,8 +52,10 @@ void server::open() {
   start_background(follow_role(*shared_.parts.node.routing));
   start_background(follow_role(*shared_.parts.node.place));
   start_background(sequencer_.run());
-  for (int flight = 0; flight < batches_in_flight; ++flight)
-    start_background(forwarder_.send_batches());
+  start_background(sequencer_.renew_leases());
+  for (const auto lane : call_lanes)
+    for (int flight = 0; flight < batches_in_flight; ++flight)
+      start_background(forwarder_.send_batches(lane));
   start_background(forwarder_.cancel_late_batches());
   start_background(watches_.follow_store());
   start_background(announce());
@@ -81,7 +83,7 @@ runtime::task server::follow_role(runtime::watched_value<Value>& watched) {
   for (;;) {
     const auto seen = watched.version();
     shared_.role.update();
-    queue_.changes.set(true);
+    queue_.wake_all();
     co_await watched.changed(seen, runtime::clock::time_point::max());
   }
 }
@@ -129,7 +131,7 @@ boost::asio::awaitable<status> server::run_as_system(pb::Request request) {
     *queued->call.mutable_request() = std::move(request);
     queued->call.mutable_credentials()->set_system(true);
     queue_.push(queued);
-    co_await call_queue::wait_for(queued);
+    co_await queue_.wait_for(queued);
     queued->require_success();
   } catch (const status& error) {
     co_return error;

@@ -48,7 +48,7 @@ private:
   boost::asio::any_io_executor executor_;
   std::function<void()> on_failure_;
   context shared_;
-  call_queue queue_;
+  call_queue queue_{shared_.role};
   sequencer sequencer_{shared_, queue_};
   forwarder forwarder_{shared_, queue_, executor_};
   watch_service watches_{shared_};

@@ -65,7 +65,7 @@ runtime::task server::await_service(rpc& call) {
     try {
       call.admit(*shared_.budgets, {});
       co_await node.await_decision(serving::need::local_data);
-    } catch (const status&) { // too many are waiting; clients retry only the error below
+    } catch (const status&) { // too many are waiting; the error below names the cause
     }
   }
   if (node.role() == serving::role::removed)
@@ -136,18 +136,17 @@ runtime::task server::serve_read(rpc& call, const pb::Request& request, request_
   const auto who = shared_.accounts.identify(*state, call.credentials);
   const caller from{*who, shared_.role.member_id()};
   const auto how = call.headers.how;
-  std::string bytes;
-  const std::function<void()> work = [&] {
+  const std::function<std::string()> read = [&] {
     auto keys = state->keys;
-    bytes = encode(*execute(keys, request, from), how, false);
+    return encode(*execute(keys, request, from), how, false);
   };
-  co_await shared_.compute(who->name(), work);
-  auto memory = shared_.budgets->reserve_response(who->name(), bytes.size());
-  call.send(std::move(bytes), std::move(memory));
+  const bool sent = co_await shared_.send_read(call, who->name(), read, call_patience);
+  if (!sent)
+    throw status(errors::overloaded);
 }
 
 runtime::task server::send_result(rpc& call, call_ptr queued) {
-  co_await call_queue::wait_for(queued);
+  co_await queue_.wait_for(queued);
   auto& result = queued->result;
   if (result.cluster_id() != 0)
     shared_.source.note_revision(result.cluster_id(), result.revision());

@@ -104,7 +104,7 @@ private:
       auto& wanted = *request.mutable_create_request();
       wanted.set_start_revision(watch_start(wanted.start_revision(), state->keys.head));
       log_denial(wanted);
-      const bool fits = watch_share_.resize(watches_.size() + 1);
+      const bool fits = watch_share_.resize_within_limits(watches_.size() + 1);
       send(watches_.create(state->keys, wanted, *who_,
                            fits ? "" : std::string(errors::too_many_requests.text)));
     } else if (request.has_cancel_request()) {
@@ -120,28 +120,21 @@ private:
   awaitable<bool> send_events() {
     const auto state = authorized_state();
     const auto* next = watches_.next_behind();
-    if (next == nullptr || runtime::clock::now() < retry_at_)
+    if (next == nullptr)
       co_return false;
     event_batch batch;
-    std::string bytes;
     const auto limit = service_.index_.revision();
     const auto member_id = shared_.role.member_id();
-    const std::function<void()> read = [&] {
+    const std::function<std::string()> read = [&] {
       batch = read_events(state->keys, *next, limit, member_id);
-      bytes.clear();
-      for (const auto& response : batch.responses)
-        bytes += encode(response, call_.headers.how, true);
+      std::string bytes;
+      for (auto& response : batch.responses) // advance() needs only their number
+        bytes += encode(std::exchange(response, {}), call_.headers.how, true);
+      return bytes;
     };
-    co_await shared_.compute(who_->name(), read);
-    share memory;
-    try {
-      memory = shared_.budgets->reserve_response(who_->name(), bytes.size());
-    } catch (const status&) {
-      retry_at_ = runtime::clock::now() + check_interval;
-      co_return false;
-    }
-    if (!bytes.empty())
-      call_.send(std::move(bytes), std::move(memory));
+    const bool sent = co_await shared_.send_read(call_, who_->name(), read, check_interval);
+    if (!sent)
+      co_return true;
     watches_.advance(batch);
     if (batch.cancelled)
       count_watches();
@@ -173,7 +166,6 @@ private:
   std::list<rpc*>::iterator entry_;
   std::array<msg::revision, 4> authorized_for_{};
   std::optional<std::int64_t> progress_wanted_at_; ///< the revision when the client asked
-  runtime::clock::time_point retry_at_{};
   runtime::clock::time_point next_notices_ = runtime::clock::now() + progress_interval;
 };
 

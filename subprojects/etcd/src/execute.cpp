@@ -2,6 +2,7 @@
 
 #include "etcd/import.hpp"
 #include "etcd/kv.hpp"
+#include "etcd/limits.hpp"
 #include "etcd/status.hpp"
 
 #include <cassert>
@@ -50,7 +51,9 @@ private:
     while (id == 0 || (request.id() == 0 && find_lease(keys_, id)))
       id = static_cast<std::int64_t>(clock().random() >> 1U);
     out.set_id(id);
-    out.set_ttl(grant_lease(keys_, id, request.ttl()));
+    const auto most =
+        from_.reserve != nullptr ? from_.reserve->limit_for(keys_, from_.user, id) : limits::leases;
+    out.set_ttl(grant_lease(keys_, id, request.ttl(), most));
     clock().timers.note_grant(id);
   }
 

@@ -76,9 +76,11 @@ void keyspace::change(table which, std::string_view key, msg::object_ref record)
   if (bytes_ > limits::entry_bytes || undo_.size() >= limits::entry_mutations)
     throw status(code::invalid_argument,
                  "the request changes too many keys for one revision: split it into smaller ranges");
-  const auto [at, added] = changed.try_emplace(std::string(key));
-  undo_.push_back({which, at->first, added ? std::nullopt : std::optional(at->second)});
-  at->second = std::move(record);
+  // The undo step comes first, so that a failed allocation can be rolled back.
+  const auto at = changed.lower_bound(key);
+  const bool known = at != changed.end() && at->first == key;
+  undo_.push_back({which, std::string(key), known ? std::optional(at->second) : std::nullopt});
+  changed.insert_or_assign(at, undo_.back().key, std::move(record));
 }
 
 void keyspace::roll_back(const savepoint& to) {

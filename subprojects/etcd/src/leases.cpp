@@ -4,6 +4,8 @@
 #include "etcd/status.hpp"
 #include "util/work_meter.hpp"
 
+#include <utility>
+
 namespace holdfast::etcd {
 
 std::optional<lease_record> find_lease(const keyspace& keys, std::int64_t id) {
@@ -23,6 +25,10 @@ std::vector<std::string> keys_of_lease(const keyspace& keys, std::int64_t id) {
 }
 
 std::int64_t grant_lease(keyspace& keys, std::int64_t id, std::int64_t ttl_s) {
+  return grant_lease(keys, id, ttl_s, limits::leases);
+}
+
+std::int64_t grant_lease(keyspace& keys, std::int64_t id, std::int64_t ttl_s, std::uint64_t most) {
   if (ttl_s > limits::longest_ttl_s)
     throw status(errors::ttl_too_large);
   if (find_lease(keys, id))
@@ -31,7 +37,7 @@ std::int64_t grant_lease(keyspace& keys, std::int64_t id, std::int64_t ttl_s) {
     throw status(errors::disk_full);
   if (keys.head.live_bytes >= keys.room.leased)
     throw status(errors::no_space);
-  if (keys.head.leases >= limits::leases)
+  if (keys.head.leases >= most)
     throw status(code::resource_exhausted, "there are 100,000 leases: revoke some, or let them expire");
   ttl_s = std::max(ttl_s, limits::shortest_ttl_s);
   keys.put(table::leases, encode_lease_id(id), encode_lease({.ttl_s = ttl_s}));
@@ -53,9 +59,11 @@ void lease_timers::start(std::int64_t id, std::int64_t ttl_s, time_point now) {
   const std::chrono::seconds ttl(ttl_s);
   const auto deadline =
       std::max(ttl < time_point::max() - now ? now + ttl : time_point::max(), deadline_of(id).value_or(now));
-  forget(id);
-  deadlines_.emplace(id, deadline);
+  // In this order, a failed allocation leaves a running lease its deadline.
+  auto& known = deadlines_.try_emplace(id, deadline).first->second;
   queue_.emplace(deadline, id);
+  if (known != deadline)
+    queue_.erase({std::exchange(known, deadline), id});
 }
 
 void lease_timers::start_all(const keyspace& keys, time_point now) {
@@ -85,14 +93,65 @@ std::optional<time_point> lease_timers::deadline_of(std::int64_t id) const {
 
 std::vector<std::int64_t> lease_timers::due(time_point now, std::size_t most) const {
   std::vector<std::int64_t> out;
-  for (auto at = queue_.begin(); at != queue_.end() && at->first <= now && out.size() < most; ++at)
+  for (auto at = queue_.begin();
+       at != queue_.end() && at->first <= now && *at <= last_selected_ && out.size() < most; ++at)
     out.push_back(at->second);
+  return out;
+}
+
+std::vector<std::int64_t> lease_timers::select_due(time_point horizon, std::size_t most) {
+  last_selected_ = {time_point::max(), 0};
+  auto out = due(horizon, most);
+  last_selected_ = {time_point::min(), 0};
+  if (!out.empty())
+    last_selected_ = {deadlines_.at(out.back()), out.back()};
   return out;
 }
 
 void lease_timers::forget(std::int64_t id) {
   if (const auto found = deadlines_.extract(id))
     queue_.erase({found.mapped(), id});
+}
+
+bool renewal_book::note(std::int64_t id, time_point now) {
+  if (unsettled_.contains(id))
+    return false;
+  renewed_[id] = now;
+  return true;
+}
+
+void renewal_book::apply(lease_timers& timers, const keyspace& committed) {
+  for (const auto& [id, at] : renewed_)
+    if (const auto lease = find_lease(committed, id))
+      timers.start(id, lease->ttl_s, at);
+  renewed_.clear();
+}
+
+void renewal_book::begin_batch(lease_timers& timers, const keyspace& committed, time_point horizon) {
+  constexpr std::size_t expiries_per_batch = 1024;
+  apply(timers, committed);
+  for (const auto id : timers.select_due(horizon, expiries_per_batch))
+    unsettled_.insert(id);
+}
+
+void renewal_book::note_proposal(const keyspace& batch, const keyspace& committed) {
+  for (const auto& [key, record] : batch.changes(table::leases))
+    if (!record || !committed.get(table::leases, key))
+      unsettled_.insert(decode_lease_id(key));
+}
+
+std::uint64_t lease_reserve::limit_for(const keyspace& keys, std::string_view user, std::int64_t id) {
+  if (keys.head.leases < limits::leases) {
+    granted_.clear();
+    return limits::leases;
+  }
+  auto& own = granted_[std::string(user)];
+  if (own.size() >= limits::reserved_leases_per_user)
+    std::erase_if(own, [&keys](std::int64_t one) { return !find_lease(keys, one); });
+  if (own.size() >= limits::reserved_leases_per_user)
+    return limits::leases;
+  own.insert(id);
+  return limits::leases + limits::reserved_leases;
 }
 
 } // namespace holdfast::etcd

@@ -2,6 +2,7 @@
 
 #include "etcd/limits.hpp"
 #include "etcd/status.hpp"
+#include "util/memory_budgets.hpp"
 #include "util/work_meter.hpp"
 
 #include <cassert>
@@ -140,8 +141,9 @@ void response_writer::copy(const key_version& from, pb::KeyValue& into, bool wit
   const auto size = from.name.size() + (with_value ? from.value.size() : 0) + overhead;
   msg::work_meter::spend(20 + size / 16);
   bytes_ += size;
-  if (bytes_ > limits::response)
-    throw status(code::resource_exhausted, "the response would exceed 128 MiB: ask for fewer keys at a time");
+  if (const auto most = msg::budgets().etcd_response; bytes_ > most)
+    throw status(code::resource_exhausted, "the response would exceed " + std::to_string(most / limits::mib) +
+                                               " MiB: ask for fewer keys at a time");
   into.set_key(from.name.data(), from.name.size());
   into.set_create_revision(from.create_revision);
   into.set_mod_revision(from.mod_revision);

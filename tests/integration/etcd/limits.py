@@ -184,7 +184,7 @@ def test_streams(node, _, port):
 
 def test_watches(node, client, _):
     stream = Stream(client, "Watch")
-    room = 50_000 - int(metric(node, "holdfast_etcd_watches"))
+    room = 52_000  # one stream asks for more than its user may have
     peer, create = Http2(node.local_port), framed(MESSAGES["WatchRequest"](create_request={"key": b"a"}).SerializeToString())
     raw = peer.open(WATCH)
     while room > 0:
@@ -198,8 +198,11 @@ def test_watches(node, client, _):
         peer.pump(acknowledge=True)
     refused = stream.create(key=b"a")
     equal((refused.canceled, refused.cancel_reason), (True, "etcdserver: too many requests"))
+    equal(metric(node, "holdfast_etcd_watches"), 50_000)
     peer.socket.close()
     wait_for(lambda: not stream.create(key=b"a").canceled, 10, "room for a watch")
+    stream.close()
+    wait_for(lambda: metric(node, "holdfast_etcd_watches") == 0, 10, "the watches to end")
 
 
 def test_frame_floods(_, client, port):
@@ -250,5 +253,5 @@ if __name__ == "__main__":
         daemon = place.node(extra=["--etcd-local", f"127.0.0.1:{local_port}", "--etcd-local-user", USER]).start()
         daemon.local_port, local = local_port, Grpc(f"127.0.0.1:{local_port}")
         patiently(local.header)
-        run_tests([test_slow_watchers, test_streams, test_watches, test_sizes, test_transactions, test_many_keys, test_fragments,
+        run_tests([test_watches, test_slow_watchers, test_streams, test_sizes, test_transactions, test_many_keys, test_fragments,
                    test_malformed_grpc, test_malformed_json, test_frame_floods], daemon, local, local_port, chosen=sys.argv[2:])

@@ -19,6 +19,8 @@ struct caller {
   const permissions& who;
   std::uint64_t member_id = 0;
   const lease_clock* leases = nullptr;
+  lease_reserve* reserve = nullptr; ///< null: it gets no reserved leases
+  std::string_view user{};
 };
 
 using message_ptr = std::unique_ptr<google::protobuf::Message>;

@@ -1,4 +1,5 @@
 // What an etcd client may cost a member. docs/reference/etcd.md lists these. Sizes are in bytes.
+// `response` and `buffered` are those of a large host; util/memory_budgets.hpp has the values in force.
 #pragma once
 
 #include <cstddef>
@@ -29,12 +30,15 @@ inline constexpr std::size_t entry_bytes = 7 * mib + 512 * kib;
 inline constexpr std::uint64_t lease_keys = 10'000;
 inline constexpr std::uint64_t lease_key_names = mib;
 inline constexpr std::uint64_t leases = 100'000;
+/// Beyond `leases`, so that a user who has leaked them all does not stop the others.
+inline constexpr std::uint64_t reserved_leases = 10'000;
+inline constexpr std::uint64_t reserved_leases_per_user = 1000;
 
 inline constexpr std::uint32_t streams_per_connection = 1024;
 inline constexpr std::size_t header_bytes = 16 * kib;
 inline constexpr std::size_t calls_per_user = 8192;
 inline constexpr std::size_t calls = 16'384;
-inline constexpr std::size_t anonymous_calls_per_address = 256;
+inline constexpr std::size_t anonymous_calls_per_address = 1024;
 inline constexpr std::size_t anonymous_calls = 2048;
 inline constexpr std::size_t anonymous_request = 16 * kib;
 inline constexpr std::size_t watches_per_user = 50'000;

@@ -66,6 +66,13 @@ inline constexpr known_error not_served{
 inline constexpr known_error disk_full{
     code::unavailable,
     "holdfast: no space left on a disk, so only deletions are accepted: run holdfast doctor"};
+/// etcd's Go client repeats reads and reopens streams after this code. After too_many_requests it gives up.
+inline constexpr known_error overloaded{code::unavailable,
+                                        "holdfast: the request was not done, because a member is overloaded "
+                                        "or its disk is slow: try again, or run holdfast doctor"};
+inline constexpr known_error out_of_memory{code::unavailable,
+                                           "holdfast: the request was not done, because the member is short "
+                                           "of memory: try again, or ask for fewer keys"};
 /// The only error after which a write may or may not have taken effect.
 inline constexpr known_error timed_out{code::unavailable, "etcdserver: request timed out",
                                        error_kind::outcome_unknown};
