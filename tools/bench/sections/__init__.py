@@ -6,6 +6,7 @@ from sections.catch_up import catch_up
 from sections.console import console, recorder
 from sections.etcd_port import etcd_port
 from sections.failover import failover
+from sections.fairness import fairness
 from sections.files import files, files_large
 from sections.files_copies import files_join, files_standby
 from sections.files_links import files_links, files_links_large, files_narrow, large_entries
@@ -35,7 +36,7 @@ from sections.watch import watch
 GENERATED = {"hot-key": hot_key, "polls": polls, "watchers": watchers, "objects": objects, "objects-etcd": objects_etcd,
              "members": members, "links": links, "grpc": grpc, "grpc-three": grpc_three, "nats": nats, "redis": redis,
              "open-loop": open_loop, "open-snapshot": open_snapshot, "cores": cores, "harm": harm, "harm-light": harm_light,
-             "etcd-port": etcd_port,
+             "etcd-port": etcd_port, "fairness": fairness,
              "job-cost": job_cost, "key-watch": key_watch}
 SECTIONS = {"single": single, "three": three, "list": listing, "watch": watch, "memory": memory,
             "restart": restart, "failover": failover, "vip": vip, "growth": growth, "keys": keys, "catch-up": catch_up,
