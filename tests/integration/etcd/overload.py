@@ -1,6 +1,6 @@
 """Bursts, floods, slow disks and little memory delay clients, and end no watch or lease.
 
-    load.py DAEMON [TEST...]
+    overload.py DAEMON [TEST...]
 """
 import collections
 import concurrent.futures
