@@ -162,6 +162,25 @@ def faults_in_the_handler(place, _, shim):
     expect(events(node.log_text(), "crash_frame") and not (node.root / "crashes").exists(), "the report is not in the log alone")
 
 
+def as_process_one(place, _, shim):
+    """As in a container. The kernel discards the signal with which the daemon would end itself."""
+    unshare = ("unshare", "--pid", "--kill-child", "--mount-proc")
+    if subprocess.run([*unshare, "true"], capture_output=True).returncode != 0:
+        return skip_part("needs a PID namespace")
+    (place.path / "first").mkdir()
+    for name, status in {"assert": 134, "throw": 134, "null": -signal.SIGSEGV, "signal": 134, "hung-disk": 134}.items():
+        node = new_node(place, shim, f"first/{name}")
+        node.start(wrapper=unshare + node.wrapper)
+        if name in ("signal", "hung-disk"):
+            os.kill(int(pathlib.Path(f"/proc/{node.process.pid}/task/{node.process.pid}/children").read_text()), signal.SIGABRT)
+        else:
+            plant(node, name)
+        expect(node.wait_end(20) == status, f"{name}: exit status {node.process.returncode}")
+        expect(events(node.log_text(), "crash_frame"), f"{name}: no report")
+        expect((node.root / "crashes").exists() == (name != "hung-disk"), f"{name}: the report's file")
+    return None
+
+
 def json_log_without_descriptors(place, _, shim):
     node = new_node(place, shim, "json", "--log-format", "json").start()
     resource.prlimit(node.process.pid, resource.RLIMIT_NOFILE, (3, 3))
@@ -238,7 +257,7 @@ def main():
     resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
     daemon, holdfast, shim = map(os.path.abspath, sys.argv[1:4])
     tests = [faults_in_an_actor, signals_while_an_actor_hangs, stack_overflows, faults_in_the_handler, json_log_without_descriptors,
-             damaged_reports, support]
+             as_process_one, damaged_reports, support]
     with Workplace(daemon) as place:
         run_tests(tests, place, Cli(holdfast, place.path / "home"), shim, chosen=sys.argv[4:])
 

@@ -168,11 +168,14 @@ void change_signal_mask(int how, int signal) {
   ::pthread_sigmask(how, &one, nullptr);
 }
 
-void abandon_report(int) {
+/// The kernel discards a signal with the default action that process 1 sends to itself (pid_namespaces(7)). The exit status is
+/// then the one that a shell reports for the signal.
+[[noreturn]] void end_process(int) {
   const int signal = crash.signal;
   std::signal(signal, SIG_DFL);
   change_signal_mask(SIG_UNBLOCK, signal);
   ::raise(signal);
+  ::_exit(128 + signal);
 }
 
 void write_report(const siginfo_t& signal, ucontext_t& context) {
@@ -197,14 +200,17 @@ void on_fatal_signal(int number, siginfo_t* signal, void* context) {
       return;
     if (fault_recovery != nullptr)
       siglongjmp(*fault_recovery, 1);
-    return abandon_report(0);
+    end_process(0);
   }
   if (int none = 0; !crash.signal.compare_exchange_strong(none, number))
     capture_and_stop(*signal, *static_cast<ucontext_t*>(context));
-  std::signal(SIGALRM, abandon_report);
+  std::signal(SIGALRM, end_process);
   change_signal_mask(SIG_UNBLOCK, SIGALRM);
   ::alarm(report_limit_s);
   write_report(*signal, *static_cast<ucontext_t*>(context));
+  // A faulting instruction is repeated, which ends process 1 too and dumps core. If it is not, the alarm ends the process.
+  if (::getpid() == 1 && sent_by_process(*signal))
+    end_process(0);
   // The signal stays pending until this handler returns, so a core dump shows the original registers and fault address.
   change_signal_mask(SIG_BLOCK, number);
   std::signal(number, SIG_DFL);
