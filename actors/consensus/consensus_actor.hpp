@@ -162,6 +162,7 @@ private:
   void confirm_drains();
   [[nodiscard]] std::uint32_t own_services() const;
   [[nodiscard]] std::optional<msg::member_digest> digest_of(raft::node_id member) const;
+  [[nodiscard]] bool has_wrong_clock(raft::node_id member) const;
   [[nodiscard]] std::vector<successor_candidate> candidates() const;
   [[nodiscard]] std::optional<role_move> move_by_rules(bool activated) const;
   [[nodiscard]] bool hands_over_by_rule(const activation_facts& facts);

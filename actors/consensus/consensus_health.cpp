@@ -4,6 +4,7 @@
 #include "actors/consensus/consensus_actor.hpp"
 
 #include "actors/runtime/shared/space_tracker.hpp"
+#include "store/clock_offsets.hpp"
 #include "util/log_line.hpp"
 
 #include <algorithm>
@@ -67,6 +68,8 @@ health_facts consensus_impl::facts_of_health(raft::instant at) const {
     ++out.other_voters;
     if (const auto* digest = digests_.of(member.id, at))
       out.others.push_back(digest);
+    if (const auto offset = digests_.clock_offset(member.id, at, time_of_day_us()))
+      out.clock_offsets.push_back(*offset);
   }
   return out;
 }
@@ -128,7 +131,7 @@ void consensus_impl::spread_digest() {
   digests_.forget_silent(at);
   for (const auto& [id, peer] : peers_)
     send(config_.digests, msg::digest_atom::value, to_string(id),
-         msg::encode_digest({own_, digests_.clocks_for(id, at, time_of_day_us())}));
+         msg::encode_digest({digest_for(digests_.of(id, at), own_), digests_.clocks_for(id, at, time_of_day_us())}));
 }
 
 void consensus_impl::take_digest(const std::string& from, const std::string& bytes) {
@@ -170,9 +173,25 @@ void consensus_impl::confirm_drains() {
   }
 }
 
+bool consensus_impl::has_wrong_clock(raft::node_id member) const {
+  const auto offset = digests_.clock_offset(member, now(), time_of_day_us());
+  if (!offset || !msg::exceeds_clock_limit(*offset))
+    return false;
+  auto known = facts_of_health(now());
+  known.clock_offsets.emplace_back(0); // this member's
+  return msg::outvoted_by(*offset, known.clock_offsets, known.other_voters + 1).has_value();
+}
+
 std::optional<msg::member_digest> consensus_impl::digest_of(raft::node_id member) const {
-  if (const auto* digest = digests_.of(member, now()))
-    return *digest;
+  if (const auto* digest = digests_.of(member, now())) {
+    auto heard = *digest;
+    // A member that has just started has not judged its clock yet, and releases before 0.5.0 never do.
+    if (heard.illness.empty() && has_wrong_clock(member)) {
+      heard.illness = "R14";
+      heard.faults.add(msg::part::clock);
+    }
+    return heard;
+  }
   // Entries can pass without `links`, but digests cannot. Release 0.1.0 may send none at all.
   const auto* last = digests_.of(member, now(), silence_counts_for);
   if (last == nullptr || last->fit_alone)

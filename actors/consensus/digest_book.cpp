@@ -61,6 +61,15 @@ bool digest_book::has_propagated(raft::instant sent, raft::instant now) const {
   return now - sent >= fresh_for || std::ranges::all_of(pages_, is_informed);
 }
 
+std::optional<std::chrono::milliseconds> digest_book::clock_offset(raft::node_id member, raft::instant now,
+                                                                   std::int64_t wall_us) const {
+  const auto found = pages_.find(member);
+  if (found == pages_.end() || now - found->second.heard >= fresh_for || found->second.exchanges.empty())
+    return std::nullopt;
+  const auto best = std::ranges::min_element(found->second.exchanges, {}, &exchange::error_us);
+  return std::chrono::milliseconds((best->ahead_us - (wall_us - now.us)) / 1000);
+}
+
 std::vector<msg::heard_digest> digest_book::rows(raft::instant now, std::int64_t wall_us) const {
   std::vector<msg::heard_digest> out;
   for (const auto& [id, its] : pages_) {

@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <optional>
 #include <vector>
 
 namespace holdfast::consensus {
@@ -29,6 +30,9 @@ public:
   /// Whether no member still acts on a digest that this one sent before `sent`: each that is heard has echoed a later one, or
   /// the earlier ones have expired.
   [[nodiscard]] bool has_propagated(raft::instant sent, raft::instant now) const;
+  /// That member's time of day minus `wall_us`. Nothing without a fresh digest and a completed exchange.
+  [[nodiscard]] std::optional<std::chrono::milliseconds> clock_offset(raft::node_id member, raft::instant now,
+                                                                      std::int64_t wall_us) const;
   /// The fresh ones.
   [[nodiscard]] std::vector<msg::heard_digest> rows(raft::instant now, std::int64_t wall_us) const;
   /// Drops members that have been silent for a minute.

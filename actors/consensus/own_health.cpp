@@ -1,6 +1,7 @@
 #include "actors/consensus/own_health.hpp"
 
 #include "actors/consensus/role_rules.hpp"
+#include "store/clock_offsets.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -29,6 +30,8 @@ constexpr auto unreached_is_remembered = std::chrono::minutes(1);
 /// the active one has checked again, which takes a period and the longest run of the program.
 constexpr auto failed_check_is_remembered = std::chrono::seconds(7);
 constexpr auto file_root_unstable_for = std::chrono::seconds(10);
+/// Longer than a digest stays fresh: when all clocks are set at once, each member sees its own change first.
+constexpr auto wrong_clock_for = std::chrono::seconds(3);
 
 void show_sign(health_verdict& out, unsigned rule) {
   out.signs = static_cast<std::uint16_t>(out.signs | 1U << rule);
@@ -166,6 +169,7 @@ health_verdict own_health::judge(const health_facts& facts, raft::instant now) {
   if (facts.balanced && !facts.host.dead_link.empty())
     note_fault(out, msg::part::listener, 7,
                facts.host.dead_link + ", the interface of the API, has no carrier");
+  judge_clock(facts, now, out);
   for (const auto& fault : facts.listeners)
     note_fault(out, fault.where, fault.rule, fault.reason);
   if (facts.listener_failures > 0)
@@ -197,6 +201,21 @@ void own_health::judge_disk_wait(const health_facts& facts, raft::instant now, h
     show_sign(out, 5);
   if (now < stalled_write_until_)
     show_sign(out, 4);
+}
+
+/// The fault outlasts the majority that found it, or the failure of one witness would make this member a successor.
+void own_health::judge_clock(const health_facts& facts, raft::instant now, health_verdict& out) {
+  const auto& offsets = facts.clock_offsets;
+  const auto error = msg::outvoted_by({}, offsets, facts.other_voters + 1);
+  const auto differing = std::ranges::count_if(offsets, msg::exceeds_clock_limit);
+  if (has_lasted(outvoted_since_, error.has_value(), now, wrong_clock_for))
+    clock_error_ = error;
+  else if (differing == 0 || is_majority(std::ssize(offsets) + 1 - differing, facts))
+    clock_error_.reset();
+  if (clock_error_)
+    note_fault(out, msg::part::clock, 14, msg::describe_clock(*clock_error_) + " the majority's");
+  else if (error)
+    show_sign(out, 14);
 }
 
 void own_health::judge_supervisor(health_verdict& out) const {

@@ -38,6 +38,7 @@ struct health_facts {
   raft::duration disk_wait{0};     ///< the age of the oldest unfinished write to the log
   raft::limits limits{};
   msg::listener_faults listeners{};
+  std::vector<std::chrono::milliseconds> clock_offsets{}; ///< of the other voters that are heard
 };
 
 struct health_verdict {
@@ -49,10 +50,11 @@ struct health_verdict {
   msg::part_set unstable{};
 };
 
-/// Whether a member with these faults must not become active. Faults of the listener and low disk space have rules of their own,
-/// which limit how often the role moves.
+/// Whether a member with these faults must not become active. Faults of the listener, the clock and low disk space have rules of
+/// their own, which limit how often the role moves.
 [[nodiscard]] inline bool blocks_activation(msg::part_set faulty) {
-  const auto duties = msg::duty_table::remaining(faulty.without({msg::part::listener, msg::part::log_space}));
+  const auto duties =
+      msg::duty_table::remaining(faulty.without({msg::part::listener, msg::part::log_space, msg::part::clock}));
   return !duties.has(msg::duty::serve_requests) || !duties.has(msg::duty::store_writes);
 }
 
@@ -87,6 +89,7 @@ private:
 
   /// Each of these notes its sign in `out`, and names itself there unless an earlier one did.
   void judge_disk_wait(const health_facts& facts, raft::instant now, health_verdict& out);
+  void judge_clock(const health_facts& facts, raft::instant now, health_verdict& out);
   void judge_supervisor(health_verdict& out) const;
   void judge_file_root(const health_facts& facts, raft::instant now, health_verdict& out);
   void judge_check(const health_facts& facts, raft::instant now, health_verdict& out);
@@ -101,6 +104,8 @@ private:
   std::deque<late_second> seconds_; ///< of the last ten, those in which the loop turned
   std::optional<raft::instant> slow_since_;
   std::optional<raft::instant> late_since_;
+  std::optional<raft::instant> outvoted_since_;
+  std::optional<std::chrono::milliseconds> clock_error_; ///< while the clock is faulty
   raft::instant running_since_; ///< the end of the process's last pause
   raft::instant slow_write_until_;
   raft::instant stalled_write_until_;

@@ -20,8 +20,8 @@ constexpr unsigned rule_of_services = 12;
 constexpr unsigned rule_of_file_root = 13;
 /// A request notices a failed file root at once, and an idle member only at its next probe, up to a second later.
 constexpr auto others_probe_roots_within = std::chrono::seconds(2);
-/// No carrier, a dead listener, a failing health check or file root: clients get no service although consensus works.
-constexpr std::array outage_rules{7U, 8U, 12U, 13U};
+/// No carrier, a dead listener, a failing health check, file root or clock: clients get no service although consensus works.
+constexpr std::array outage_rules{7U, 8U, 12U, 13U, 14U};
 /// A check that fails wherever the role goes would move it forever. So many moves in a row, each this soon after the last, show
 /// that.
 constexpr std::size_t futile_moves = 8;
@@ -73,6 +73,16 @@ bool is_better_off(const role_situation& present, const role_candidate& other, u
 }
 
 } // namespace
+
+msg::member_digest digest_for(const msg::member_digest* reader, msg::member_digest own) {
+  if (reader == nullptr || (reports_actors(*reader) && !reader->version.starts_with("0.4.")))
+    return own;
+  for (auto* cause : {&own.illness, &own.leaves_for}) {
+    if (*cause == "R14")
+      *cause = msg::rule_name(rule_of_reach);
+  }
+  return own;
+}
 
 standing standing_of(const std::optional<msg::member_digest>& digest, bool needs_address) {
   if (!digest)

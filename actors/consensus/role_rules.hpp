@@ -29,6 +29,10 @@ enum class standing : std::uint8_t {
   useless, ///< it serves nobody
 };
 
+/// What is sent to the member whose digest is `reader` (null: unknown). Releases before 0.5.0 would ignore R14 and hand the role
+/// to a member with a wrong clock, so they are told R11, that calls to its API fail.
+[[nodiscard]] msg::member_digest digest_for(const msg::member_digest* reader, msg::member_digest own);
+
 /// `needs_address`: the cluster has a virtual address that its members carry.
 [[nodiscard]] standing standing_of(const std::optional<msg::member_digest>& digest, bool needs_address);
 

@@ -66,8 +66,8 @@ bool still_applies(const msg::repair_order& order, std::uint64_t run, const msg:
 bool uploads_need(msg::part_set own, const std::vector<msg::part_set>& others, std::size_t voters) {
   // Content travels between the members' APIs, and needs no `cluster` once it has been set up, and no `boot`.
   const auto stores_files = [](msg::part_set faults) {
-    return msg::duty_table::remaining(
-               faults.without({msg::part::cluster, msg::part::boot, msg::part::boot_listener}))
+    return msg::duty_table::remaining(faults.without({msg::part::cluster, msg::part::boot,
+                                                      msg::part::boot_listener, msg::part::clock}))
         .has(msg::duty::serve_files);
   };
   const auto remaining = static_cast<std::size_t>(std::ranges::count_if(others, stores_files));

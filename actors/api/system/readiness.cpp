@@ -18,6 +18,8 @@ bool serves_requests(const std::optional<msg::consensus_status>& status,
   auto faulty = status->own.faults.without({msg::part::listener});
   if (routing && (!routing->clustered || routing->active_id == status->active_id))
     faulty = faulty.without({msg::part::cluster});
+  if (status->active_id == status->node_id) // no other member could take over, and passwords still work
+    faulty = faulty.without({msg::part::clock});
   return msg::duty_table::remaining(faulty).has(msg::duty::serve_requests);
 }
 

@@ -165,7 +165,7 @@ def ahead_for_a_moment(cluster, clocks):
 
 
 def active_leaps(cluster, clocks):
-    """TLS-12: the active's clock is a year ahead: it replaces no root, says so, and goes on; put back, nothing remains."""
+    """TLS-12: the active's clock is a year ahead: it replaces no root, says so, and hands over; put back, nothing remains."""
     active, before = cluster.active(), agreed_roots(cluster)
     listener = WebSocket(active)
     listener.send("register trust.clock.*")
@@ -173,11 +173,12 @@ def active_leaps(cluster, clocks):
     clocks[active].go_wrong(365)
     event = listener.receive()
     expect((event["Type"], event["Action"]) == ("trust", "clock"), f"an event about the clock: {event}")
+    wait_for(lambda: cluster.active() is not active, 20, "the role to leave the wrong clock")
     for node in cluster.nodes:
         cluster.put(node, f"while-a-clock-is-wrong-{node.address}", "x")
-    expect(cluster.active() is active and agreed_roots(cluster) == before, "no root was replaced, nor the active")
+    expect(agreed_roots(cluster) == before, "no root was replaced")
     clocks[active].go_wrong(0)
-    passive = next(node for node in cluster.nodes if node is not active)
+    passive = next(node for node in cluster.nodes if node not in (active, cluster.active()))
     passive.terminate()
     passive.start()
     wait_for(lambda: serves_all(passive), 5, "a member to link with it again")
@@ -197,9 +198,9 @@ def stories(daemon, library):
             asked_for(cluster)
             distrusted(cluster, workplace.path, clocks[cluster.nodes[0]].today)
         tokens_end(cluster)
-        passive = next(node for node in cluster.nodes if node is not cluster.active())
         expect(term_of(cluster.active()) == elected, "TLS-06: no rotation costs the leader its place")
         active_leaps(cluster, clocks)
+        passive = next(node for node in cluster.nodes if node is not cluster.active())
         day_off(cluster, clocks[passive], passive, 1)
         days_off(clocks[passive], passive, -3)
         ahead_for_a_moment(cluster, clocks)

@@ -231,3 +231,40 @@ TEST_CASE("a failed listener costs only its own duty, and the role goes where mo
       CHECK(moves(failed(own), failed(other)) == (&other < &own));
   }
 }
+
+TEST_CASE("R14: a clock is faulty once a majority has been far away on one side for 3 s") {
+  const auto rule_with = [](std::vector<std::chrono::milliseconds> offsets, raft::duration span = 4s) {
+    judged_member member;
+    member.facts.clock_offsets = std::move(offsets);
+    return member.after(span).rule;
+  };
+  CHECK(rule_with({2h, 2h}) == 14);
+  CHECK(rule_with({-6min, -9h}) == 14);
+  CHECK(rule_with({2h, 2h}, 2500ms) == 0);
+  CHECK(rule_with({4min, 4min}) == 0);
+  CHECK(rule_with({2h, 0h}) == 0);
+  CHECK(rule_with({2h, -2h}) == 0);
+  CHECK(rule_with({2h}) == 0);
+}
+
+TEST_CASE("R14 outlasts the loss of a witness, and does not stop a member that nobody can replace") {
+  judged_member member;
+  member.facts.clock_offsets = {-2h, -2h};
+  CHECK(member.after(4s).figures == "its clock is 120 min ahead of the majority's");
+  member.facts.clock_offsets = {-2h};
+  const auto verdict = member.after(10s);
+  CHECK(verdict.rule == 14);
+  CHECK_FALSE(verdict.cannot_serve);
+  member.facts.clock_offsets = {0h};
+  CHECK(member.after(25ms).rule == 0);
+
+  const auto wrong = digest_with({part::clock}, "R14");
+  CHECK(msg::decode_digest(msg::encode_digest({wrong, {}})) == msg::digest_frame{wrong, {}});
+  CHECK(moves(wrong, digest_with({part::file_root}, "R13")));
+  CHECK_FALSE(moves(wrong, wrong));
+  auto reader = digest_with({});
+  reader.version = "0.4.0";
+  CHECK(digest_for(&reader, wrong).illness == "R11");
+  reader.version = "0.5.0";
+  CHECK(digest_for(&reader, wrong).illness == "R14");
+}
