@@ -5,8 +5,10 @@
 #include "actors/standby/sink/pair_certificate.hpp"
 #include "net/http/http_client.hpp"
 #include "net/http/stream_socket.hpp"
+#include "store/clock_offsets.hpp"
 #include "util/base64.hpp"
 #include "util/log_line.hpp"
+#include "util/wall_clock.hpp"
 
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/use_awaitable.hpp>
@@ -33,6 +35,16 @@ constexpr std::chrono::milliseconds lasting_connection{10'000};
 constexpr std::size_t most_quoted = 400; ///< bytes of a refusal, in the log
 constexpr const char* source_changed = "this node follows another one now";
 constexpr const char* stream_route = "/api/v3/system/standby/stream?content=log";
+
+/// A pair exchanges no digests, so only the standby can compare the two clocks.
+void compare_clocks(const msg::stream_frame& frame) {
+  const auto* beat = std::get_if<msg::stream::beat>(&frame);
+  if (beat == nullptr || beat->time_ms <= 0)
+    return;
+  const std::chrono::milliseconds ahead{msg::wall_ms() - beat->time_ms};
+  msg::log_line("clock_skew")
+      .track(msg::exceeds_clock_limit(ahead) ? msg::describe_clock(ahead) + " the active node's" : "");
+}
 
 } // namespace
 
@@ -108,6 +120,7 @@ void source_link::end(std::string why) {
 }
 
 void source_link::close() {
+  msg::resolve_error("clock_skew");
   state_->closed = true;
   state_->orders = nullptr;
   if (state_->socket)
@@ -161,6 +174,7 @@ void source_link::state::lost(const std::string& why, bool lasted) {
         .info();
   }
   told = why;
+  msg::resolve_error("clock_skew");
   with.on_lost(why);
 }
 
@@ -264,6 +278,7 @@ awaitable<std::string> source_link::state::read(std::shared_ptr<net::stream_sock
       continue;
     }
     ready = false;
+    compare_clocks(*frame);
     with.on_frame(std::move(*frame));
   }
   co_return ending;

@@ -1,3 +1,4 @@
+#include "findings/findings_clock.hpp"
 #include "findings/findings_parts.hpp"
 #include "findings/findings_removal.hpp"
 
@@ -115,6 +116,7 @@ public:
     look_at_timing();
     examine_settings(members_, out_);
     examine_duties(members_, out_);
+    examine_clocks(members_, out_);
     examine_vip(members_, out_);
     examine_trust(members_, now_s_, out_);
     examine_files(members_, out_);
@@ -145,6 +147,8 @@ private:
                  "member, remove it and enroll it again, which replays the log; with a consistent majority "
                  "the rest recover automatically");
     look_at_progress(member);
+    if (reports_expired_token(member.error))
+      return; // it responds, and the clock is the finding
     // What follows from it (its links, its lag, that no spare is left) is no finding of its own.
     if (member.heard && !member.error.empty())
       return add("member-away", severity::error, member.id,

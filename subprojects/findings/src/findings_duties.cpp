@@ -89,6 +89,8 @@ void look_at_digest(const examined_member& member, std::vector<finding>& out) {
   const auto lost = able.lost_duties();
   if (!member.second_hand || !member.error.empty() || !lost.has(msg::duty::serve_requests))
     return;
+  if (able.faults.size() == 1 && able.is_faulty(part::clock))
+    return; // see examine_clocks()
   std::vector<std::string> causes;
   causes.reserve(able.faults.size());
   for (const auto& fault : able.faults)

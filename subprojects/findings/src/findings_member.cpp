@@ -13,8 +13,6 @@ constexpr std::uint64_t late_loop_us = 200'000;
 constexpr std::uint64_t large_backup = std::uint64_t{4} << 30;
 constexpr std::uint64_t plenty_of_room = std::uint64_t{10} << 30;
 constexpr std::uint64_t too_many_restarts = 3; ///< in ten minutes
-constexpr std::int64_t skew_warning_ms = 10'000;
-constexpr std::int64_t skew_error_ms = 10 * 60 * 1000; ///< a join ticket lives no longer
 
 class member_examination {
 public:
@@ -29,7 +27,6 @@ public:
     look_at_room();
     look_at_disk();
     look_at_loop();
-    look_at_clock();
     look_at_actors();
     look_at_trends();
     look_at_faults();
@@ -138,18 +135,6 @@ private:
           "busy");
   }
 
-  void look_at_clock() {
-    // Half the time of the call is uncertain in this measurement.
-    const auto off = std::max<std::int64_t>(0, std::abs(member_.skew_ms) - member_.answer_ms / 2);
-    const bool own_view = member_.own_view && members_.size() > 1;
-    if (off > skew_warning_ms)
-      add("clock-skew", off > skew_error_ms ? severity::error : severity::warning,
-          fmt::format("its clock is {:.1f} s {} {}", static_cast<double>(off) / 1000,
-                      member_.skew_ms > 0 ? "ahead of" : "behind",
-                      own_view ? "the other members'" : "the clock here"),
-          "set up time synchronisation (NTP) on all hosts; a member that is a day off is refused");
-  }
-
   void look_at_actors() {
     for (const auto& row : health_.actors) {
       const auto& name = row.name;
@@ -232,6 +217,8 @@ private:
         continue; // the faults name the actor, and end when it recovers
       if (event.starts_with("key_quota_") || event.starts_with("etcd_quota_"))
         continue; // a finding of the whole cluster
+      if (event == "clock_skew")
+        continue; // see examine_clocks()
       if (event == "daemon_crashed")
         add("daemon-crashed", severity::warning, "its daemon crashed: " + reason,
             advice.empty() ? "`holdfast journal` shows the crash; report it" : advice);

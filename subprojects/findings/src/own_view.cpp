@@ -1,4 +1,5 @@
 // What one member knows of the others, from its links and their digests.
+#include "findings/findings_clock.hpp"
 #include "findings/findings_parts.hpp"
 
 #include <algorithm>
@@ -77,7 +78,6 @@ std::vector<examined_member> with_digests(std::vector<examined_member> members) 
 
 std::vector<examined_member> seen_from(msg::member_health health, msg::pair_report standby) {
   std::vector<examined_member> out(1);
-  std::vector<std::int64_t> clocks_ms{0};
   for (const auto& row : health.members) {
     if (row.consensus_id == health.consensus_id) {
       out.front().address = row.api_url;
@@ -85,13 +85,9 @@ std::vector<examined_member> seen_from(msg::member_health health, msg::pair_repo
       continue;
     }
     out.push_back(known_of(row, health));
-    if (row.clock_error_us.value_or(-1) >= 0)
-      clocks_ms.push_back(row.clock_offset_us.value_or(0) / 1000);
   }
-  // The median clock counts as right, so that one wrong clock is one finding.
-  std::ranges::sort(clocks_ms);
   auto& self = out.front();
-  self.skew_ms = -clocks_ms[clocks_ms.size() / 2];
+  self.skew_ms = measured_skew_ms(health, health.consensus_id).value_or(0);
   self.id = health.consensus_id;
   self.name = health.name;
   self.health = std::move(health);

@@ -78,6 +78,9 @@ public:
   [[nodiscard]] socket_target socket_to(const std::string& endpoint, const std::string& told, request what);
   /// Gets a new token. False when the user has given the token, or no member gives one.
   [[nodiscard]] bool log_in_again();
+  /// Gets a token from a member that takes the present one for expired. Its clock is ahead, so the others accept its token too.
+  /// False if there is none; the present one is then kept.
+  [[nodiscard]] bool log_in_at(const std::string& member_url);
   /// The last login failed because of the user name or password.
   [[nodiscard]] bool password_refused() const { return password_refused_; }
   /// The last connection failed because of the server's certificate.

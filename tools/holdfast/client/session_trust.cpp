@@ -219,6 +219,18 @@ bool session::renew_local_token() {
   return true;
 }
 
+bool session::log_in_at(const std::string& member_url) {
+  const auto token = token_;
+  const auto silent = silent_;
+  const auto server = std::exchange(endpoint_, member_url);
+  const bool renewed = log_in_again() && token_ != token;
+  endpoint_ = server;
+  silent_ = silent;
+  if (!renewed)
+    token_ = token;
+  return renewed;
+}
+
 reply session::reach_logged_in(request& what, const sender& send) {
   constexpr int most_renewals = 8;
   for (int renewals = 0;; ++renewals) {

@@ -1,5 +1,5 @@
 // doctor, ha doctor: asks every member how it is and says what is wrong and what to do.
-#include "findings/findings.hpp"
+#include "findings/findings_clock.hpp"
 #include "tools/holdfast/client/json_access.hpp"
 #include "tools/holdfast/client/printable.hpp"
 #include "tools/holdfast/commands/commands.hpp"
@@ -65,8 +65,11 @@ std::vector<examined_member> visit_all(context& c) {
   std::vector<examined_member> members;
   try {
     const document peers = c.server().members();
-    for (const auto& peer : peers.GetArray())
-      members.push_back(visit(c, peer));
+    for (const auto& peer : peers.GetArray()) {
+      auto& member = members.emplace_back(visit(c, peer));
+      if (findings::reports_expired_token(member.error) && c.server().log_in_at(member.address))
+        member = visit(c, peer);
+    }
   } catch (const failure&) {
     const auto pair = waiting_standby(c);
     if (pair.IsNull())

@@ -82,6 +82,7 @@ cluster_connection::cluster_connection(settings config, std::shared_ptr<transpor
     return server_.socket_to(to.url, to.fingerprint, std::move(what));
   };
   options.log_in_again = [this] { return server_.log_in_again(); };
+  options.log_in_at = [this](const member_address& one) { return server_.log_in_at(one.url); };
   feed_.emplace(*sockets_, std::move(options));
 }
 

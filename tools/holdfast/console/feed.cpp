@@ -1,5 +1,6 @@
 #include "tools/holdfast/console/feed.hpp"
 
+#include "findings/findings_clock.hpp"
 #include "tools/holdfast/client/known_node.hpp"
 #include "tools/holdfast/client/printable.hpp"
 #include "tools/holdfast/client/settings.hpp"
@@ -105,6 +106,11 @@ void feed::take(const socket_event& event) {
         event.status == http_status::unauthorized || event.status == http_status::forbidden;
     if (from == &relay_)
       return lose_relay(why, refuses_user);
+    if (findings::reports_expired_token(why) && options_.log_in_at && !std::exchange(from->logged_in, true) &&
+        options_.log_in_at(from->to)) {
+      sockets_.close(from->socket);
+      return dial(*from, true);
+    }
     lose_direct(*from, why);
     from->due += refuses_user ? after_refusal : std::chrono::milliseconds{0};
     return;

@@ -34,6 +34,8 @@ struct feed_options {
   std::function<socket_target(const member_address&, bool itself_alone)> target;
   /// Gets another token when the members refuse this one. False: there is none.
   std::function<bool()> log_in_again;
+  /// Gets a token from a member that takes this one for expired, although the relay accepts it. May be null.
+  std::function<bool(const member_address&)> log_in_at{};
 };
 
 class feed {
@@ -58,6 +60,7 @@ private:
     bool greeted = false;
     std::chrono::milliseconds due{0}; ///< with a socket: when it counts as silent
     std::set<std::int64_t> awaited;   ///< commands
+    bool logged_in = false;           ///< log_in_at has been tried for this member
   };
 
   void dial(connection& one, bool itself_alone);

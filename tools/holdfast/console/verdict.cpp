@@ -1,5 +1,6 @@
 #include "tools/holdfast/console/verdict.hpp"
 
+#include "findings/findings_clock.hpp"
 #include "util/json_text.hpp"
 
 #include <fmt/ranges.h>
@@ -67,6 +68,19 @@ line_ptr lacking_services(const model& seen, const member& active, const line& r
           .take());
 }
 
+line_ptr refused_token_finding(const model& seen, const member& one) {
+  return line::parse(msg::json_object()
+                         .text("Rule", "clock-skew")
+                         .text("Severity", "error")
+                         .text("Node", one.id)
+                         .text("Member", one.id)
+                         .text("MemberName", one.name)
+                         .number("Since", static_cast<std::uint64_t>(seen.now_ms()))
+                         .text("What", findings::refuses_valid_token)
+                         .text("Remedy", findings::clock_remedy)
+                         .take());
+}
+
 /// `active`: null unless the cluster takes writes.
 std::vector<line_ptr> standing_findings(const model& seen, const member* active) {
   std::map<std::string, line_ptr> once;
@@ -88,6 +102,12 @@ std::vector<line_ptr> standing_findings(const model& seen, const member* active)
     if (auto named = lacking_services(seen, *active, or_empty(reported)))
       once[key] = std::move(named);
   }
+  // The active node of a pair and releases before 0.5.0 do not report another member's clock.
+  const bool explained = std::ranges::any_of(once, [](const auto& row) { return row.second->text("Rule") == "clock-skew"; });
+  for (const auto& one : seen.members()) {
+    if (!explained && refuses_token(seen, one))
+      once["clock-skew " + one.id] = refused_token_finding(seen, one);
+  }
   std::vector<line_ptr> out;
   for (const auto& [key, told] : once)
     out.push_back(told);
@@ -99,9 +119,9 @@ std::vector<line_ptr> standing_findings(const model& seen, const member* active)
 }
 
 /// Release 0.1.0 has no console, and in a pair that of 0.2.0 cannot be relayed, so only the others can report on such a member.
-/// Null if none is in contact with it.
+/// The same holds for one that refuses the token. Null if none is in contact with it.
 const member* witness_of(const model& seen, const member& one) {
-  if (!reported_role(one).empty())
+  if (!reported_role(one).empty() || refuses_token(seen, one))
     return seen.find(seen.hello().text("Node"));
   for (const auto& other : seen.members()) {
     for (const auto& link : other.links) {
@@ -137,6 +157,11 @@ bool is_up_without_console(const model& seen, const member& one) {
   return !seen.answers(one) && witness_of(seen, one) != nullptr;
 }
 
+bool refuses_token(const model& seen, const member& one) {
+  return !seen.answers(one) && (findings::reports_expired_token(one.unreachable) ||
+                                findings::reports_expired_token(or_empty(one.away).text("Why")));
+}
+
 const line* faults_of(const model& seen, const member& one) {
   if (seen.answers(one))
     return one.node.get();
@@ -160,7 +185,7 @@ msg::duty_set lost_duties(const line& faults) {
 }
 
 bool is_up_without_api(const model& seen, const member& one) {
-  const auto* faults = seen.answers(one) ? nullptr : faults_of(seen, one);
+  const auto* faults = seen.answers(one) || refuses_token(seen, one) ? nullptr : faults_of(seen, one);
   return faults != nullptr && lost_duties(*faults).has(msg::duty::serve_requests);
 }
 

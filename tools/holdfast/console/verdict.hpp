@@ -31,6 +31,9 @@ struct verdict {
 /// Whether a member whose release provides no stream here is up, according to another member.
 [[nodiscard]] bool is_up_without_console(const model& seen, const member& one);
 
+/// Whether a member responds, but takes the token that the relay accepts for expired.
+[[nodiscard]] bool refuses_token(const model& seen, const member& one);
+
 /// The line with the Faults and LostDuties of a member: its own, or else that of a member which hears it. Null: none is current.
 [[nodiscard]] const line* faults_of(const model& seen, const member& one);
 /// Whether a member does not answer because it cannot serve requests, according to its digest.

@@ -126,7 +126,8 @@ cell address_summary(const scene& now) {
     return {};
   if (const auto* active = now.judged.active;
       holders.empty() && active != nullptr && is_up_without_console(now.seen, *active))
-    return {address + " belongs to " + active->name + ", whose release reports no details"};
+    return {address + " belongs to " + active->name +
+            (refuses_token(now.seen, *active) ? "" : ", whose release reports no details")};
   if (holders.empty())
     return {address + " is held by NO reachable member", 0, tone::bad};
   return {fmt::format("{} {}, {}", address, fmt::join(holders, " AND "),

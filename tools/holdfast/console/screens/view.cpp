@@ -50,6 +50,10 @@ row member_row(const scene& now, const member& one) {
   row out{one.id, one.id, one.node, {{one.name}}};
   if (now.seen.answers(one))
     return out;
+  if (refuses_token(now.seen, one)) {
+    out.cells.push_back(cell{"!! up, but by its clock this token has expired", 0, tone::bad});
+    return out;
+  }
   if (is_up_without_console(now.seen, one)) {
     const auto& role = reported_role(one);
     out.cells.push_back(cell{role.empty() ? "up; release 0.1.0 reports no details"
