@@ -108,10 +108,31 @@ def faults_take_effect(tool):
         slowed = run(f"{fault}\nwait 1s\n")
         expect(slowed.slowest_request_ms() >= 250, f"{fault} delays no request:\n{slowed.output}")
 
+    replaced = run("delay all by 50ms\n" * 10 + "wait 1s\n")
+    expect(100 <= replaced.slowest_request_ms() < 1000, f"delays add up:\n{replaced.output}")
+
     broken = run("clock 2 +60min\nfail-disk 2\nwait for down within 20s\n")
     expect("Input/output error" in broken.log(2) and "Input/output error" not in broken.log(1), "the failed sync")
     first, second = (datetime.datetime.fromisoformat(re.findall(r"^time=(\S+)Z", broken.log(member), re.M)[-1]) for member in (1, 2))
     expect(3500 < (second - first).total_seconds() < 3700, f"the clocks show {first} and {second}")
+
+
+def slow_disks(tool):
+    """A simulated sync takes exactly its delay, whereas a real one adds its own time to the 60 ms."""
+    compacting = simulate(tool, statements_of("../a-slow-disk-compacts").replace("by 60ms", "by 75ms")).passed()
+    expect(compacting.log(1).count("event=snapshot_written") >= 8, "too few compactions")
+    slow = simulate(tool, "set clients 2 rate 2\npatience 60s\nwait 2s\nslow-disk all by 4s\nwait for settled within 90s\n").passed()
+    expect(slow.slowest_request_ms() > 5000, slow.output)
+
+
+def liveness_keeps_faults(tool):
+    """Member 1 stays isolated. The phase does not repair actors, so a suspended one makes it fail."""
+    run = simulate(tool, "isolate all\nisolate 1\nliveness within 10s\n").passed()
+    expect("members 2,3 serve every port" in run.output and "skip no-500, really-done: no 'admin'" in run.output, run.output)
+    expect("now=leader term=3" in run.log(2) + run.log(3), "the isolated member kept the role")
+    for actor in ("boot", "etcd"):
+        run = simulate(tool, f"cluster members 1\nactor suspend {actor} at 1\nliveness within 1s\n")
+        expect(run.status == 1 and "BAD  liveness" in run.output and f"{actor} port" in run.output, run.output)
 
 
 def finds_planted_bugs(tool):
@@ -139,4 +160,4 @@ def finds_planted_etcd_bugs(tool):
 
 if __name__ == "__main__":
     run_tests([repeats, replays_a_failure, refuses, faults_take_effect, finds_planted_bugs, etcd_across_snapshots,
-               finds_planted_etcd_bugs], os.path.abspath(sys.argv[1]), chosen=sys.argv[2:])
+               slow_disks, liveness_keeps_faults, finds_planted_etcd_bugs], os.path.abspath(sys.argv[1]), chosen=sys.argv[2:])

@@ -8,6 +8,7 @@
 #include "tools/chaos/workload/administrators.hpp"
 #include "tools/chaos/workload/etcd_clients.hpp"
 #include "tools/chaos/workload/file_clients.hpp"
+#include "tools/chaos/workload/liveness.hpp"
 #include "tools/chaos/workload/samplers.hpp"
 #include "tools/chaos/workload/status_sampler.hpp"
 #include "tools/chaos/workload/workload.hpp"
@@ -97,6 +98,7 @@ public:
       troubles_.push_back(std::move(unsettled));
     if (checks_progress && what_.cluster.virtual_ip)
       co_await wait_at_end(condition_kind::address, 0);
+    co_await learn_members();
     co_await etcd_clients_.finish(30s);
     co_await settle();
     co_await samplers_.stop();
@@ -200,12 +202,19 @@ private:
         waits_.push_back(
             {"wait for " + std::string(word_of(one.condition)) + ", line " + std::to_string(one.line),
              std::chrono::nanoseconds{now_ns() - began}, one.time});
+    } else if (one.kind == step_kind::liveness) {
+      expect_success(true);
+      liveness_phase phase(cluster_, etcd_clients_, status_, nemesis_.heal_majority());
+      say("members " + phase.majority_text() + " are healed, all other faults stay");
+      out_.record.liveness = co_await phase.run(one.time);
     } else {
       auto what = one.act;
       what.drawn = what.drawn || meant_to_break(); // such a cluster may have nobody to be harmed
       expect_success(!what.drawn);
       status_.end_phase();
       const auto event = co_await nemesis_.perform(what);
+      if (forces_promotion({one}))
+        out_.record.unfenced.push_back({event.at});
       check_status_after(event.what);
       out_.record.events.push_back(event);
       tell(event);
@@ -351,7 +360,6 @@ private:
   }
 
   asio::awaitable<void> settle() {
-    co_await learn_members();
     status_.begin_phase("everything is healed", 0ms);
     co_await wait_at_end(condition_kind::settled, 0);
     co_await status_.stop();

@@ -158,8 +158,10 @@ TEST_CASE("SYN-07 words about a synchronous pair") {
   for (const char* line : {"promote 2", "yield active", "wait for in-sync within 1s"})
     CHECK(complaint(head + line).find("cluster standby") != std::string::npos);
   CHECK(complaint(pair + "cut 1 from 2").find("place namespaces") != std::string::npos);
-  CHECK(complaint(pair + "swarm for 1s every 1s to 2s of kill").find("has no elections") !=
-        std::string::npos);
+  CHECK_NOTHROW(static_cast<void>(parse_scenario(pair + "swarm for 1s every 1s to 2s of kill", "f")));
+  CHECK(complaint(pair + "swarm for 1s every 1s to 2s of member").find("nobody joins") != std::string::npos);
+  CHECK(complaint(pair + "liveness within 1s").find("has no majority") != std::string::npos);
+  CHECK(complaint(head + "liveness within 1s\nheal").find("the last step") != std::string::npos);
 }
 
 TEST_CASE("every action word can be parsed from its own text") {

@@ -16,4 +16,7 @@ TEST_CASE("the status checker catches a report that is better or worse than real
   CHECK_FALSE(status_defect({2, "no quorum", true, 0}).empty());
   CHECK_FALSE(status_defect({1, "failure tolerance 0; writes are unavailable", true, 0}).empty());
   CHECK_FALSE(status_defect({1, "", true, 0}).empty());
+  const std::string skewed = "failure tolerance 0\n !! server-2: its clock is wrong [clock-skew]\n";
+  CHECK(status_defect({1, skewed, true, 0, {2}}).empty());
+  CHECK_FALSE(status_defect({1, skewed, true, 0, {3}}).empty());
 }

@@ -1,5 +1,6 @@
 #include "tools/chaos/checks/judge.hpp"
 
+#include "tools/chaos/checks/coverage.hpp"
 #include "tools/chaos/checks/etcd_checks.hpp"
 #include "tools/chaos/checks/linearizability.hpp"
 #include "tools/chaos/checks/secrets.hpp"
@@ -34,8 +35,13 @@ check_result finish(std::string name, std::string summary, std::vector<std::stri
   return {std::move(name), details.empty(), std::move(summary), std::move(details)};
 }
 
-check_result judge_registers(const run_record& run) {
-  const auto found = check_linearizable(run.registers);
+check_result judge_registers(const std::vector<fenced_part>& parts) {
+  linearizability_result found;
+  for (auto part = parts.begin(); part != parts.end() && found.what == verdict::linearizable; ++part) {
+    const auto earlier = found.operations;
+    found = check_linearizable(part->registers);
+    found.operations += earlier;
+  }
   check_result out;
   out.name = "linearizable";
   out.passed = found.what == verdict::linearizable;
@@ -122,24 +128,42 @@ check_result judge_states(const std::vector<member_state>& members) {
   return finish("equal-states", first ? first->state : "no member", std::move(details));
 }
 
-check_result judge_writers(const run_record& run) {
+check_result judge_writers(const run_record& run, const std::vector<fenced_part>& parts) {
   constexpr std::int64_t clocks_apart = 100'000'000;
   const auto slack = run.true_clocks ? clocks_apart : std::numeric_limits<std::int64_t>::max();
-  auto details = check_writers(run.acknowledged, run.terms, slack);
-  if (const auto overlap = longest_overlap(run.roles); overlap.length > 0)
-    details.push_back("members " + std::to_string(overlap.first) + " and " + std::to_string(overlap.second) +
-                      " both reported being active for " + std::to_string(overlap.length / 1'000'000) +
-                      " ms");
+  std::vector<std::string> details;
+  std::size_t writes = 0;
+  std::size_t samples = 0;
+  for (const auto& part : parts) {
+    writes += part.acknowledged.size();
+    samples += part.roles.size();
+    append(details, check_writers(part.acknowledged, run.terms, slack));
+    if (const auto overlap = longest_overlap(part.roles); overlap.length > 0)
+      details.push_back("members " + std::to_string(overlap.first) + " and " + std::to_string(overlap.second) +
+                        " both reported being active for " + std::to_string(overlap.length / 1'000'000) +
+                        " ms");
+  }
   return finish("one-writer",
-                std::to_string(run.acknowledged.size()) + " acknowledged writes under " +
-                    std::to_string(run.terms.size()) + " leaders, " + std::to_string(run.roles.size()) +
-                    " samples",
+                std::to_string(writes) + " acknowledged writes under " + std::to_string(run.terms.size()) +
+                    " leaders, " + std::to_string(samples) + " samples",
                 std::move(details));
 }
 
-check_result judge_leaders(const run_record& run) {
-  return finish("one-leader", std::to_string(run.terms.size()) + " leaderships in the members' logs",
-                check_leaders(run.terms));
+check_result judge_leaders(const std::vector<fenced_part>& parts) {
+  std::vector<std::string> details;
+  std::size_t terms = 0;
+  for (const auto& part : parts) {
+    terms += part.terms.size();
+    append(details, check_leaders(part.terms));
+  }
+  return finish("one-leader", std::to_string(terms) + " leaderships in the members' logs", std::move(details));
+}
+
+check_result judge_liveness(const liveness_record& found) {
+  const auto after = " after " + std::to_string(found.took / 1'000'000) + " ms";
+  if (found.failure.empty())
+    return finish("liveness", "members " + found.majority + " serve every port" + after, {});
+  return finish("liveness", "members " + found.majority + " are healed, but fail" + after, {found.failure});
 }
 
 /// The secrets that no log of this member may show: the password, and the token and root keys that it holds
@@ -344,15 +368,11 @@ judged judge(const scenario& what, const run_record& run, const std::vector<memb
   }
   judged out;
   out.failovers = failovers(run);
-  out.checks = {judge_registers(run), judge_additions(run, members), judge_retries(run),
-                judge_files(members), judge_states(members),         judge_writers(run),
-                judge_leaders(run),   judge_secrets(members)};
-  // Who promotes by force accepts that two serve until they hear of each other. What two disks had is there all
-  // the same.
-  if (forces_promotion(what.steps) || run.unfenced_promotion)
-    std::erase_if(out.checks, [](const check_result& one) {
-      return one.name == "linearizable" || one.name == "one-writer" || one.name == "one-leader";
-    });
+  out.skipped = skipped_checks(what, run, times);
+  const auto parts = fenced_parts(run);
+  out.checks = {judge_registers(parts), judge_additions(run, members), judge_retries(run),
+                judge_files(members),   judge_states(members),         judge_writers(run, parts),
+                judge_leaders(parts),   judge_secrets(members)};
   if (what.cluster.virtual_ip) {
     const bool relaxed = reported && must_fail != "no-holder"; // only its bound can catch that planted fault
     judge_address(run, relaxed ? hang_deadline : promised_address_gap, out.checks);
@@ -365,7 +385,7 @@ judged judge(const scenario& what, const run_record& run, const std::vector<memb
   }
   if (what.files.clients > 0)
     judge_uploads(run, members, out.checks);
-  if (what.cluster.etcd)
+  if (what.etcd.clients > 0)
     judge_etcd(run.etcd, !must_fail.empty(), out.checks);
   out.checks.push_back(finish("no-crash", "of any daemon", run.crashes));
   if (what.admin.clients > 0) {
@@ -381,6 +401,8 @@ judged judge(const scenario& what, const run_record& run, const std::vector<memb
       finish("true-status", std::to_string(run.status.samples) + " reports compared", run.status.violations));
   if (what.cluster.virtual_ip)
     out.checks.push_back(judge_watch(run, times));
+  if (run.liveness)
+    out.checks.push_back(judge_liveness(*run.liveness));
   out.checks.push_back(finish("recovered", "all healed, all members serve", troubles));
   for (const auto& one : what.expectations) {
     if (one.kind == expectation_kind::violation)

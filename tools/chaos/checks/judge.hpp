@@ -43,11 +43,18 @@ struct time_figure {
   milliseconds bound{};
 };
 
+/// Checks that were left out, wholly or in part.
+struct skipped_check {
+  std::string names;
+  std::string reason;
+};
+
 struct judged {
   std::vector<check_result> checks;
   bool passed = true; ///< with a `violation` expected: the checker caught it
   std::vector<failover> failovers;
   std::vector<time_figure> figures; ///< only with time_bounds::reported
+  std::vector<skipped_check> skipped{};
 };
 
 /// Names of files in the folders that are not there or differ from the first folder's; empty when all are

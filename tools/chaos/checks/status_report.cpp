@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <sstream>
 #include <utility>
 
 namespace holdfast::chaos {
@@ -29,6 +30,16 @@ bool survives(cluster_health& truth, unsigned failures, std::size_t first) {
   return survived;
 }
 
+bool names_clock_of(const std::string& output, unsigned member) {
+  std::istringstream lines(output);
+  for (std::string text; std::getline(lines, text);) {
+    if (text.find("server-" + std::to_string(member) + ": ") != std::string::npos &&
+        text.find("[clock-skew]") != std::string::npos)
+      return true;
+  }
+  return false;
+}
+
 } // namespace
 
 unsigned true_tolerance(cluster_health truth) {
@@ -48,6 +59,10 @@ std::string status_defect(const status_sample& sample) {
     return {};
   if (sample.output.find("writes are unavailable") != std::string::npos)
     return "a finding says that writes are unavailable, but they work";
+  for (const auto member : sample.wrong_clocks) {
+    if (!names_clock_of(sample.output, member))
+      return "no finding names the wrong clock of member " + std::to_string(member);
+  }
   const auto at = sample.output.find(label);
   if (at == std::string::npos)
     return sample.output.find("standby of a pair") == std::string::npos

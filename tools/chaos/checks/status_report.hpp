@@ -13,11 +13,14 @@ struct status_sample {
   std::string output;
   bool writes_work = false; ///< a write just before and one just after had this outcome
   unsigned true_tolerance = 0;
+  std::vector<unsigned> wrong_clocks{}; ///< members that a finding must name
 };
 
 struct status_record {
   std::size_t samples = 0;
   std::vector<std::string> violations;
+  std::size_t phases = 0; ///< between two steps
+  std::size_t checked_phases = 0;
 };
 
 /// The most members that can fail, whichever they are, while one that is no observer still reaches a majority.

@@ -37,7 +37,7 @@ asio::awaitable<api_answer> api::call(place_of_api where, api_call what) {
   net::client_request request;
   request.method = what.method;
   request.target = what.target;
-  request.headers.emplace_back("Authorization", authorization);
+  request.headers.emplace_back("Authorization", what.token.empty() ? authorization : "Bearer " + what.token);
   request.headers.emplace_back("Content-Type", "application/json");
   if (!what.idempotency_key.empty())
     request.headers.emplace_back("Idempotency-Key", what.idempotency_key);

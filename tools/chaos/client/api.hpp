@@ -26,6 +26,7 @@ struct api_call {
   std::string body;
   std::string idempotency_key;
   std::chrono::milliseconds time{2000};
+  std::string token{}; ///< empty: the password is sent
 };
 
 struct api_answer {

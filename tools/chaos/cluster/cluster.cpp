@@ -66,8 +66,8 @@ void note_crash(member& one) {
 cluster::cluster(asio::any_io_executor executor, cluster_config config)
     : executor_(executor), config_(std::move(config)), api_(executor) {
   if (config_.simulated != nullptr) {
-    config_.simulated->records_writes = config_.spec.disk == disk_kind::image;
-    if (config_.simulated->records_writes)
+    config_.simulated->records_writes = config_.spec.disk != disk_kind::plain;
+    if (config_.spec.disk == disk_kind::image)
       config_.spec.disk = disk_kind::plain;
     config_.simulated->proxied = config_.link_faults;
   }
@@ -94,6 +94,9 @@ cluster::cluster(asio::any_io_executor executor, cluster_config config)
     do
       etcd_port_ = free_port(prefix_ + "1");
     while (etcd_port_ == api_port_ || etcd_port_ == consensus_port_);
+    do
+      boot_port_ = free_port(prefix_ + "1");
+    while (boot_port_ == api_port_ || boot_port_ == consensus_port_ || boot_port_ == etcd_port_);
     if (config_.link_faults)
       make_proxy();
   }
@@ -227,6 +230,8 @@ void cluster::start(member& one) {
     what.command.insert(what.command.end(), {"--dial-map", dial_map()});
   if (spec.etcd)
     what.command.insert(what.command.end(), {"--etcd-port", std::to_string(etcd_port_)});
+  if (spec.boot)
+    what.command.insert(what.command.end(), {"--boot-port", std::to_string(boot_port_)});
   if (config_.health_checks)
     what.command.insert(what.command.end(), {"--health-check", write_health_check(one)});
   if (spec.standby) {

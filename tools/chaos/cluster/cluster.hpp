@@ -55,6 +55,8 @@ struct member {
   bool corrupted = false;              ///< by the scenario, so that its daemon may refuse to start
   std::vector<std::string> crashes{};  ///< how its daemon ended when nobody had asked for it
   unsigned clock_jumps = 0;
+  milliseconds clock_offset{0};
+  milliseconds sync_delay{0}; ///< of slow-disk, until mend-disk
 };
 
 /// Adds the last end of its daemon to member::crashes, unless that was an orderly one or a SIGKILL.
@@ -135,6 +137,7 @@ public:
   [[nodiscard]] place_of_api place(const member& one) const { return {one.address, api_port_}; }
   [[nodiscard]] bool serves_etcd() const { return config_.spec.etcd; }
   [[nodiscard]] std::uint16_t etcd_port() const { return etcd_port_; }
+  [[nodiscard]] std::uint16_t boot_port() const { return boot_port_; }
   /// Where it meets the other members.
   [[nodiscard]] place_of_api members_place(const member& one) const { return {one.address, consensus_port_}; }
   /// Null in a real run.
@@ -144,7 +147,7 @@ public:
   /// Null on loopback.
   [[nodiscard]] network* net() { return network_.get(); }
   /// Null where no fault of the network is possible.
-  [[nodiscard]] link_faults* links() { return links_.get(); }
+  [[nodiscard]] noted_links* links() { return links_.get(); }
   /// Null without a virtual address.
   [[nodiscard]] const holder_watch* watch() const { return watch_.get(); }
   [[nodiscard]] cluster_health health();
@@ -176,6 +179,7 @@ private:
   std::uint16_t api_port_ = 8092;
   std::uint16_t consensus_port_ = 8093;
   std::uint16_t etcd_port_ = 2379;
+  std::uint16_t boot_port_ = 8090;
   std::vector<std::unique_ptr<member>> members_;
 };
 

@@ -4,8 +4,10 @@
 
 #include "tools/chaos/cluster/link_faults.hpp"
 
+#include <functional>
 #include <set>
 #include <utility>
+#include <vector>
 
 namespace holdfast::chaos {
 
@@ -20,36 +22,57 @@ public:
   void lose(unsigned at, unsigned percent) override {
     harmed_.insert(at);
     by_.lose(at, percent);
+    faults_.emplace_back(at, [=, this] { lose(at, percent); });
   }
   void reset(unsigned at) override {
     harmed_.insert(at);
     severed_.insert(at);
     by_.reset(at);
+    faults_.emplace_back(at, [=, this] { reset(at); });
   }
   void cap(unsigned at, unsigned kbit) override {
     harmed_.insert(at);
     by_.cap(at, kbit);
+    faults_.emplace_back(at, [=, this] { cap(at, kbit); });
   }
   void unplug(unsigned at) override {
     harmed_.insert(at);
     severed_.insert(at);
     by_.unplug(at);
+    faults_.emplace_back(at, [=, this] { unplug(at); });
   }
   void limit_mtu(unsigned at, unsigned bytes) override {
     harmed_.insert(at);
     severed_.insert(at);
     by_.limit_mtu(at, bytes);
+    faults_.emplace_back(at, [=, this] { limit_mtu(at, bytes); });
   }
   [[nodiscard]] frame_rule rule(unsigned from) const override { return by_.rule(from); }
   void set_rule(unsigned from, const frame_rule& rule) override {
     harmed_.insert(from);
     by_.set_rule(from, rule);
+    faults_.emplace_back(from, [=, this] { set_rule(from, rule); });
   }
   void heal() override {
     by_.heal();
     blocked_.clear();
     harmed_.clear();
     severed_.clear();
+    faults_.clear();
+  }
+  /// Heals the links between these members, and keeps all other faults.
+  void heal_among(const std::set<unsigned>& members) {
+    const auto blocked = blocked_;
+    const auto faults = faults_;
+    heal();
+    for (const auto& [from, to] : blocked) {
+      if (!members.contains(from) || !members.contains(to))
+        block(from, to);
+    }
+    for (const auto& [member, repeat] : faults) {
+      if (!members.contains(member))
+        repeat();
+    }
   }
 
   /// Blocked links: nothing passes from the first member to the second.
@@ -64,6 +87,7 @@ private:
   std::set<std::pair<unsigned, unsigned>> blocked_;
   std::set<unsigned> harmed_;
   std::set<unsigned> severed_;
+  std::vector<std::pair<unsigned, std::function<void()>>> faults_; ///< of one member each, and how to repeat them
 };
 
 } // namespace holdfast::chaos

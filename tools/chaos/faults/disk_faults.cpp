@@ -38,7 +38,7 @@ std::string flip_bit(const fs::path& folder, const std::string& prefix) {
 }
 
 std::string fill(const fs::path& ballast) {
-  std::ofstream file(ballast, std::ios::binary);
+  std::ofstream file(ballast, std::ios::binary | std::ios::app);
   const std::string piece(64 * 1024, 'x');
   while (file.write(piece.data(), static_cast<std::streamsize>(piece.size())).flush()) {
   }

@@ -6,8 +6,10 @@ namespace {
 
 void reshape(link_faults& links, const action& what, unsigned at) {
   auto rule = links.rule(at);
-  (what.what == action_kind::delay ? rule.delay : rule.jitter) += what.time; // zero for the other two
-  (what.what == action_kind::reorder ? rule.reorder : rule.duplicate) += what.amount;
+  if (what.what == action_kind::delay || what.what == action_kind::jitter)
+    (what.what == action_kind::delay ? rule.delay : rule.jitter) = what.time;
+  else
+    (what.what == action_kind::reorder ? rule.reorder : rule.duplicate) = what.amount;
   links.set_rule(at, rule);
 }
 

@@ -12,7 +12,6 @@
 
 #include <algorithm>
 #include <csignal>
-#include <fstream>
 
 namespace holdfast::chaos {
 
@@ -64,11 +63,13 @@ std::vector<unsigned> numbers(const std::vector<member*>& all) {
   return out;
 }
 
-/// The library that is preloaded into the member (clock_shift.cpp) reads the file.
-void set_clock(const member& one, milliseconds ahead) {
-  std::ofstream file(one.root.string() + ".clock");
-  const auto seconds = ahead.count() / 1000;
-  file << (seconds < 0 ? "" : "+") << seconds << "\n";
+void note_times(const action& what, member& one) {
+  if (what.what == action_kind::clock) {
+    ++one.clock_jumps;
+    one.clock_offset = what.time;
+  } else if (what.what == action_kind::slow_disk || what.what == action_kind::mend_disk) {
+    one.sync_delay = what.time;
+  }
 }
 
 /// Its settings alone say then that it is a member.
@@ -387,7 +388,7 @@ asio::awaitable<std::string> nemesis::act(const action& what, std::vector<member
     for (auto* one : whom) {
       one->weak = weakness_after(what).value_or(one->weak);
       one->corrupted = one->corrupted || what.what == rot || what.what == forget;
-      one->clock_jumps += what.what == clock ? 1 : 0;
+      note_times(what, *one);
       if (auto* host = cluster_.simulated_host(*one); host != nullptr && act_on_simulated_host(what, *host))
         continue;
       const auto failed = co_await act_on(what, *one);
@@ -406,6 +407,9 @@ asio::awaitable<timeline_event> nemesis::perform(action what) {
     whom = removed_ones(what.who);
   else if (aimed)
     whom = co_await resolve(what.who, patience_of(what, cluster_));
+  if (!whom.empty())
+    last_harmed_ = whom.front();
+  corrects_clocks_ = corrects_clocks_ || (what.what == clock && what.drawn && std::chrono::abs(what.time) >= 1h);
   timeline_event event;
   // Asked before the action, which may end the active member.
   if (may_end_an_active(what.what)) {
@@ -425,29 +429,6 @@ asio::awaitable<timeline_event> nemesis::perform(action what) {
   if (!event.failure.empty())
     event.what += ": " + event.failure;
   co_return event;
-}
-
-asio::awaitable<void> nemesis::recover() {
-  if (cluster_.links())
-    cluster_.links()->heal();
-  for (auto* one : cluster_.enrolled()) {
-    one->meddler.kill_and_wait();
-    if (auto* host = cluster_.simulated_host(*one))
-      *host = {.clock_offset = host->clock_offset};
-    unfreeze(*one);
-    wake(*one);
-    one->paused = false;
-    one->weak = false;
-    std::error_code ignored;
-    fs::remove(one->root / "ballast", ignored);
-    fs::remove(sick_mark(*one), ignored);
-  }
-  for (auto* one : cluster_.enrolled()) {
-    if (!one->process.running())
-      cluster_.start(*one);
-  }
-  for (auto* one : cluster_.enrolled())
-    static_cast<void>(co_await cluster_.wait_serving(*one, 10s));
 }
 
 } // namespace holdfast::chaos

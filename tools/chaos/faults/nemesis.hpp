@@ -9,6 +9,9 @@
 
 namespace holdfast::chaos {
 
+/// Moves the clock of a member in a real run.
+void set_clock(const member& one, milliseconds ahead);
+
 class nemesis {
 public:
   nemesis(cluster& on, std::uint64_t seed);
@@ -17,8 +20,14 @@ public:
   asio::awaitable<timeline_event> perform(action what);
   /// Ends every fault and starts every member.
   asio::awaitable<void> recover();
+  /// Ends every fault of a smallest majority that can be active, and returns its members. If possible, it leaves out the member that
+  /// was harmed last.
+  std::vector<member*> heal_majority();
 
 private:
+  /// Ends the faults of its host, other than those of its clock and links.
+  void mend(member& one);
+  void correct_clock(member& one);
   asio::awaitable<std::vector<member*>> resolve(target who, milliseconds patience);
   /// Those that were removed, as far as they are meant.
   std::vector<member*> removed_ones(target who);
@@ -34,6 +43,8 @@ private:
   cluster& cluster_;
   cgroups groups_;
   std::mt19937_64 dice_;
+  const member* last_harmed_ = nullptr;
+  bool corrects_clocks_ = false; ///< at the end; a scenario that sets them itself keeps them
 };
 
 } // namespace holdfast::chaos

@@ -167,6 +167,12 @@ std::string json_lines(const run_outcome& run) {
     out.text("summary", check.summary);
     out.end();
   }
+  for (const auto& one : run.verdict.skipped) {
+    out.begin("skip");
+    out.text("names", one.names);
+    out.text("reason", one.reason);
+    out.end();
+  }
   out.begin("verdict");
   out.text("scenario", run.what.file);
   out.number("seed", static_cast<std::int64_t>(run.seed));

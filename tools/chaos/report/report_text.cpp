@@ -43,6 +43,8 @@ std::string summary_text(const run_outcome& run, const std::string& repeat) {
     for (const auto& detail : check.details)
       out += "       " + detail + "\n";
   }
+  for (const auto& one : run.verdict.skipped)
+    out += "  skip " + one.names + ": " + one.reason + "\n";
   for (const auto& one : run.verdict.failovers)
     out += one.took ? line("  no write for %6.0f ms after '%s'", static_cast<double>(*one.took) / 1e6,
                            one.after.c_str())

@@ -11,6 +11,8 @@ namespace {
 constexpr std::size_t most_steps = 100'000;
 /// Short of the lifetimes of join tokens and idempotency keys, whose expiry the clients would take for a fault.
 constexpr milliseconds clock_jump{90'000};
+/// Two wrong clocks stay less than a day apart, beyond which members refuse each other's links.
+constexpr std::uint64_t most_wrong_hours = 11;
 
 /// SplitMix64 (Steele, Lea, Flood 2014): the same on every machine, unlike the distributions of <random>.
 class dice {
@@ -62,6 +64,8 @@ private:
         }
       } else if (one.kind == step_kind::swarm) {
         add_swarm(one);
+      } else if (one.kind == step_kind::liveness) {
+        add_liveness(one);
       } else {
         add(one);
       }
@@ -107,6 +111,8 @@ private:
       act(from.line, {.what = action_kind::resume, .who = {.kind = target_kind::all}});
       if (std::ranges::count(swarm.faults, "slow-disk") + std::ranges::count(swarm.faults, "fail-disk") > 0)
         act(from.line, {.what = action_kind::mend_disk, .who = {.kind = target_kind::all}});
+      if (std::ranges::count(swarm.faults, "fill") > 0)
+        act(from.line, {.what = action_kind::empty, .who = {.kind = target_kind::all}});
       if (dice_.below(4) != 0)
         act(from.line, {.what = action_kind::start, .who = {.kind = target_kind::down}});
       const auto rest = dice_.between(swarm.shortest, swarm.longest);
@@ -114,6 +120,21 @@ private:
       spent += rest;
     }
     act(from.line, {.what = action_kind::start, .who = {.kind = target_kind::down}});
+  }
+
+  /// Two to four faults pile up, because none of them ends before the next begins.
+  void add_liveness(const step& from) {
+    const auto& drawn = from.swarm.faults;
+    for (auto left = drawn.empty() ? 0 : 2 + dice_.below(3); left > 0; --left) {
+      start_fault(from.line, drawn[dice_.below(drawn.size())]);
+      pause(from.line, dice_.between(milliseconds{0}, milliseconds{800}));
+    }
+    add(from);
+  }
+
+  milliseconds draw_clock_error() {
+    const std::chrono::hours error(1 + dice_.below(most_wrong_hours));
+    return dice_.below(2) == 0 ? error : -error;
   }
 
   void start_fault(unsigned line, const std::string& fault) {
@@ -130,7 +151,7 @@ private:
     else if (fault == "lose")
       act(line,
           {.what = action_kind::lose, .who = who, .amount = static_cast<unsigned>(10 + dice_.below(40))});
-    else if (fault == "reset" || fault == "fail-disk")
+    else if (fault == "reset" || fault == "fail-disk" || fault == "fill")
       act(line, {.what = find_action(fault)->what, .who = who});
     else if (fault == "delay" || fault == "stall" || fault == "slow-disk") // from 1 ms to 4 s, each scale as often
       act(line, {.what = find_action(fault)->what,
@@ -138,6 +159,8 @@ private:
                  .time = dice_.between(milliseconds{1}, milliseconds{8 << dice_.below(fault == "delay" ? 6 : 10)})});
     else if (fault == "clock")
       act(line, {.what = action_kind::clock, .who = who, .time = dice_.between(-clock_jump, clock_jump)});
+    else if (fault == "wrong-clock")
+      act(line, {.what = action_kind::clock, .who = who, .time = draw_clock_error()});
     else if (fault == "transfer")
       act(line, {.what = action_kind::transfer});
     else if (grown_ == 0) {
@@ -218,6 +241,8 @@ std::string missing_for(const scenario& what, const abilities& have) {
   }
   if (acts(steps, action_kind::stall))
     return "'stall' needs --simulate";
+  if (what.cluster.disk == disk_kind::small && acts(steps, action_kind::power_cut))
+    return "'power-cut' on 'disk small' needs --simulate";
   if (!have.root) {
     if (what.cluster.place == place_kind::namespaces)
       return "network namespaces need root";

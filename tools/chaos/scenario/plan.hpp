@@ -7,7 +7,7 @@
 
 namespace holdfast::chaos {
 
-/// Repeats are written out and swarms drawn, so that only at, wait, until and act remain. The same scenario
+/// Repeats are written out and swarms drawn, so that only at, wait, until, act and liveness remain. The same scenario
 /// and seed give the same plan on every machine. Throws scenario_error when it would have more than 100,000
 /// steps.
 [[nodiscard]] std::vector<step> make_plan(const scenario& what, std::uint64_t seed);

@@ -38,6 +38,7 @@ struct cluster_spec {
   std::string unsafe;       ///< fault of the `holdfastd-unsafe` build; empty: the real daemon
   bool several_ips = false; ///< also network::extra_ips
   bool etcd = false;        ///< the members serve the etcd protocol
+  bool boot = false;        ///< the members serve the boot port
 };
 
 /// Operations on registers; the shares are relative weights.
@@ -202,15 +203,15 @@ struct swarm_spec {
   std::vector<std::string> faults;
 };
 
-enum class step_kind : std::uint8_t { at, wait, until, act, repeat, swarm };
+enum class step_kind : std::uint8_t { at, wait, until, act, repeat, swarm, liveness };
 struct step {
   step_kind kind = step_kind::wait;
-  milliseconds time{0}; ///< at, wait; the deadline of until
+  milliseconds time{0}; ///< at, wait; the deadline of until and liveness
   condition_kind condition = condition_kind::active;
   action act;
   unsigned times = 0; ///< repeat
   std::vector<step> body;
-  swarm_spec swarm;
+  swarm_spec swarm; ///< liveness uses only its faults
   unsigned line = 0;
 };
 

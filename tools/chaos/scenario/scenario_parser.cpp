@@ -74,19 +74,33 @@ private:
             return needs_address(find_swarm_action(fault));
           }))
         refuse(one.line, "'cluster … address virtual' for faults of its guard");
-      if (std::ranges::count(drawn, "power-cut") > 0 && c.disk != disk_kind::image)
+      if (std::ranges::count(drawn, "power-cut") > 0 && c.disk == disk_kind::plain)
         refuse(one.line, "'cluster … disk image' for 'power-cut'");
+      if (std::ranges::count(drawn, "fill") > 0 && c.disk != disk_kind::small)
+        refuse(one.line, "'cluster … disk small' for 'fill'");
+      if (one.kind == step_kind::liveness)
+        check_liveness(one);
       if (one.kind != step_kind::act)
         continue;
       if ((one.act.what == action_kind::fill || one.act.what == action_kind::fill_files ||
            one.act.what == action_kind::empty) &&
           c.disk != disk_kind::small)
         refuse(one.line, "'cluster … disk small' for 'fill' and 'empty'");
-      if (one.act.what == action_kind::power_cut && c.disk != disk_kind::image)
+      if (one.act.what == action_kind::power_cut && c.disk == disk_kind::plain)
         refuse(one.line, "'cluster … disk image' for 'power-cut'");
       if (needs_address(one.act.what) && !c.virtual_ip)
         refuse(one.line, "'cluster … address virtual'");
     }
+  }
+
+  void check_liveness(const step& one) const {
+    if (&one != &out_.steps.back())
+      refuse(one.line, "'liveness' as the last step, because its faults stay");
+    if (out_.cluster.standby)
+      refuse(one.line, "no 'liveness': 'cluster standby' has no majority");
+    const auto draws_members = [](const step& any) { return std::ranges::count(any.swarm.faults, "member") > 0; };
+    if (out_.admin.clients > 0 || std::ranges::any_of(out_.steps, draws_members))
+      refuse(one.line, "no 'admin' and no fault 'member' with 'liveness', which must know the majority");
   }
 
   void check_pair(const step& one) const {
@@ -95,8 +109,8 @@ private:
     const bool waits = one.kind == step_kind::until && one.condition == condition_kind::in_sync;
     if (!c.standby && (waits || (one.kind == step_kind::act && moves)))
       refuse(one.line, "'cluster standby …' for 'promote', 'yield' and 'in-sync'");
-    if (c.standby && one.kind == step_kind::swarm && out_.admin.clients == 0)
-      refuse(one.line, "no swarm: 'cluster standby' has no elections");
+    if (c.standby && std::ranges::count(one.swarm.faults, "member") > 0)
+      refuse(one.line, "no fault 'member': nobody joins or leaves 'cluster standby'");
     if (c.standby && c.place == place_kind::loopback && acts({one}, is_network_fault))
       refuse(one.line, "'cluster standby … place namespaces' for faults of the network");
   }
@@ -119,7 +133,7 @@ private:
         {"wait", &parser::take_wait},         {"repeat", &parser::take_repeat},
         {"end", &parser::take_end},           {"swarm", &parser::take_swarm},
         {"expect", &parser::take_expect},     {"admin", &parser::take_admin},
-        {"etcd", &parser::take_etcd}};
+        {"etcd", &parser::take_etcd},         {"liveness", &parser::take_liveness}};
     for (const auto& [word, take] : directives) {
       if (words.next_is(word)) {
         words.take_exactly(word);
@@ -351,6 +365,19 @@ private:
     fresh.swarm.longest = words.take_time();
     if (fresh.swarm.longest < fresh.swarm.shortest || fresh.swarm.longest < milliseconds{10})
       words.fail_at_last("a longest time of 10ms at least and not below the shortest");
+    take_faults(words, fresh);
+  }
+
+  void take_liveness(line_reader& words) {
+    auto& fresh = add(step_kind::liveness, words);
+    words.take_exactly("within");
+    fresh.time = words.take_time();
+    if (!words.done())
+      take_faults(words, fresh);
+    out_.cluster.etcd = out_.cluster.boot = true;
+  }
+
+  static void take_faults(line_reader& words, step& fresh) {
     words.take_exactly("of");
     do
       fresh.swarm.faults.push_back(words.take_one_of(alternatives(swarm_faults())));
@@ -373,7 +400,7 @@ private:
     } else if (what == "moved") {
       fresh.kind = expectation_kind::moved;
       words.take_exactly("by");
-      fresh.word = words.take_one_of("R1|R2|R3|R4|R5|R6|R7|R8|R9|R10|R11|R12");
+      fresh.word = words.take_one_of("R1|R2|R3|R4|R5|R6|R7|R8|R9|R10|R11|R12|R13|R14");
       if (!words.done()) {
         words.take_exactly("to");
         fresh.number = words.take_number(1, 7);

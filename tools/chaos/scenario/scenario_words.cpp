@@ -32,8 +32,8 @@ constexpr auto table = std::to_array<action_word>({
     {"reset", reset, "WHO", false, "reject its TCP traffic with RST"},
     {"cap", cap, "WHO to KBIT", false, "limit what it sends"},
     {"mtu", mtu, "BYTES at WHO", true, "MTU black hole: silently drop larger packets that arrive"},
-    {"delay", delay, "WHO by TIME", false, "delay each frame it sends by TIME"},
-    {"jitter", jitter, "WHO by TIME", false, "delay each frame it sends by up to TIME"},
+    {"delay", delay, "WHO by TIME", false, "delay each frame it sends by TIME; replaces an earlier delay"},
+    {"jitter", jitter, "WHO by TIME", false, "delay each frame it sends by up to TIME; replaces an earlier jitter"},
     {"reorder", reorder, "PERCENT at WHO", true,
      "this share of the frames it sends overtakes the delayed ones"},
     {"duplicate", duplicate, "PERCENT at WHO", true, "this share of the frames it sends arrives twice"},
@@ -44,7 +44,7 @@ constexpr auto table = std::to_array<action_word>({
     {"fail-disk", fail_disk, "WHO", true, "the next fsync fails with EIO"},
     {"mend-disk", mend_disk, "WHO", false, "end of slow-disk and fail-disk"},
     {"power-cut", power_cut, "WHO", true,
-     "kill them simultaneously and discard unsynced data (cluster … disk image)"},
+     "kill them simultaneously and discard unsynced data (cluster … disk image, or small with --simulate)"},
     {"rot", rot, "log|snapshot|file of WHO", false,
      "flip a bit in a file of a stopped member; file: the content of one that clients uploaded"},
     {"fill files", fill_files, "of WHO", true,
@@ -104,7 +104,7 @@ constexpr auto conditions = std::to_array<condition_word>({{"active", condition_
 constexpr auto faults = std::to_array<std::string_view>(
     {"kill", "term", "pause", "cut", "block", "isolate", "partition", "lose", "transfer", "member",
      "kill-guard", "pause-guard", "kill-keeper", "pause-keeper", "delay", "reset", "stall", "slow-disk", "fail-disk",
-     "power-cut", "clock"});
+     "power-cut", "clock", "wrong-clock", "fill"});
 
 /// In the order of admin_command.
 constexpr auto admin_words = std::to_array<std::string_view>({"join", "leave", "remove", "replace", "transfer", "drain",
@@ -131,7 +131,7 @@ std::span<const std::string_view> swarm_faults() {
 }
 
 action_kind find_swarm_action(std::string_view fault) {
-  const auto* row = find_action(fault);
+  const auto* row = find_action(fault == "wrong-clock" ? "clock" : fault);
   return row ? row->what : add;
 }
 

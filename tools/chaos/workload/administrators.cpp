@@ -123,7 +123,8 @@ asio::awaitable<bool> administrators::perform(admin_command command, member& sub
   done.succeeded = result.succeeded();
   done.response = result.response.text();
   done.contradiction = result.contradiction;
-  record_.unfenced_promotion = record_.unfenced_promotion || result.unfenced;
+  if (result.unfenced)
+    record_.unfenced.push_back({done.called});
   report_(name + ": " + (done.succeeded ? "done" : done.response) +
           (done.contradiction.empty() ? "" : ", but " + done.contradiction));
   co_return done.succeeded;

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 
 namespace holdfast::chaos {
 
@@ -111,6 +112,19 @@ asio::awaitable<etcd_operation> etcd_clients::insist(etcd_request request, std::
       throw std::runtime_error("the etcd port does not serve: " + describe(op));
     co_await sleep_for(100ms);
   }
+}
+
+asio::awaitable<std::string> etcd_clients::probe(unsigned member) {
+  const auto key = std::string(etcd_registers) + "probe";
+  const std::array requests{requests_.put(key), etcd_request{.key = key}};
+  for (const auto& request : requests) {
+    etcd_operation op;
+    op.request = request;
+    co_await perform(op, member);
+    if (!op.call.ok())
+      co_return describe(op);
+  }
+  co_return "";
 }
 
 asio::awaitable<void> etcd_clients::run_key_client() {

@@ -21,6 +21,8 @@ public:
   /// For a healed cluster. Continues until the checkers have enough to judge, lets the leases expire, makes a final
   /// write and waits for the watchers; each for at most `patience`. Then no coroutine of the clients runs any more.
   asio::awaitable<void> finish(milliseconds patience);
+  /// Writes and reads a key at that member, also without the statement. Returns what failed, or nothing.
+  asio::awaitable<std::string> probe(unsigned member);
   [[nodiscard]] const std::string& failure() const { return failure_; }
 
 private:

@@ -1,5 +1,7 @@
 #include "tools/chaos/workload/samplers.hpp"
 
+#include "tools/chaos/cluster/json_edit.hpp"
+
 #include <boost/asio/co_spawn.hpp>
 
 #include <algorithm>
@@ -69,8 +71,25 @@ asio::awaitable<void> samplers::sample_roles() {
         on_active_(active_);
       }
     }
+    if (!record_.unfenced.empty() && record_.unfenced.back().until == unfenced_interval::open)
+      co_await close_unfenced_intervals();
     co_await sleep_for(ask_roles_every);
   }
+}
+
+/// A node that is down may return as an active one, so all must respond.
+asio::awaitable<void> samplers::close_unfenced_intervals() {
+  const auto known = record_.unfenced.size();
+  unsigned actives = 0;
+  for (auto* one : cluster_.enrolled()) {
+    const auto got = co_await cluster_.ask(*one, "GET", "/api/v3/system/standby", "", 300ms);
+    if (member_of(got.body, "Role") == "active")
+      ++actives;
+    else if (member_of(got.body, "State") != "In-Sync")
+      co_return;
+  }
+  for (std::size_t at = 0; actives == 1 && at < known; ++at)
+    record_.unfenced[at].until = std::min(record_.unfenced[at].until, now_ns());
 }
 
 asio::awaitable<void> samplers::sample_health() {

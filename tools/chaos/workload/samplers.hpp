@@ -29,6 +29,7 @@ public:
 private:
   asio::awaitable<void> sample_roles();
   asio::awaitable<void> sample_health();
+  asio::awaitable<void> close_unfenced_intervals();
   void note_frozen(const cluster_health& now, std::int64_t at);
 
   cluster& cluster_;

@@ -4,6 +4,7 @@
 #include <sys/wait.h>
 
 #include <fstream>
+#include <utility>
 
 namespace holdfast::chaos {
 
@@ -35,6 +36,17 @@ void status_sampler::begin_phase(std::string name, milliseconds settling) {
   due_ns_ = now_ns() + settling / 1ns;
   untrue_samples_ = 0;
   checked_ = false;
+  ++record_.phases;
+}
+
+void status_sampler::ask_first(const member& one) {
+  const auto members = reachable();
+  turn_ = static_cast<std::size_t>(std::ranges::find(members, &one) - members.begin());
+}
+
+void status_sampler::note_checked() {
+  if (!std::exchange(checked_, true))
+    ++record_.checked_phases;
 }
 
 asio::awaitable<void> status_sampler::run() {
@@ -59,7 +71,7 @@ void status_sampler::judge(const status_sample& sample) {
   const auto defect = status_defect(sample);
   if (defect.empty()) {
     untrue_samples_ = 0;
-    checked_ = true;
+    note_checked();
     ++turn_;
     return;
   }
@@ -68,7 +80,7 @@ void status_sampler::judge(const status_sample& sample) {
   if (untrue_samples_ < 3 || now_ns() - untrue_since_ns_ < 8s / 1ns)
     return;
   record_.violations.push_back("after '" + phase_name_ + "': " + defect + "\n" + sample.output);
-  checked_ = true;
+  note_checked();
   due_ns_.reset();
 }
 
@@ -92,6 +104,30 @@ cluster_health status_sampler::truth() {
   return out;
 }
 
+/// Those that have no other fault, while a majority with true clocks can compare them.
+std::vector<unsigned> status_sampler::wrong_clocks() {
+  const auto health = cluster_.health();
+  std::vector<unsigned> out;
+  std::size_t right = 0;
+  for (const auto& one : health.members) {
+    const auto error = std::chrono::abs(cluster_.members()[one.number - 1]->clock_offset);
+    right += one.well && error == 0ms ? 1 : 0;
+    if (one.well && error >= 1h && error < 24h)
+      out.push_back(one.number);
+  }
+  if (right * 2 <= health.members.size() || !health.blocked.empty())
+    out.clear();
+  return out;
+}
+
+/// A slow write is no failed one. During a compaction it waits for several syncs in a row.
+milliseconds status_sampler::write_limit() {
+  milliseconds slowest{0};
+  for (const auto* one : cluster_.enrolled())
+    slowest = std::max(slowest, one->sync_delay);
+  return 5s + 8 * slowest;
+}
+
 /// The object is larger than any packet, so that it meets an MTU black hole.
 asio::awaitable<bool> status_sampler::can_write() {
   const auto phase = phase_;
@@ -100,10 +136,10 @@ asio::awaitable<bool> status_sampler::can_write() {
     co_return false;
   const auto name = "status-probe-" + std::to_string(++writes_);
   const auto body = R"({"ID":")" + name + R"(","Contents":")" + std::string(4096, 'x') + R"("})";
-  const auto written = co_await cluster_.ask(*active, "POST", "/api/v3/templates", body, 5s);
+  const auto written = co_await cluster_.ask(*active, "POST", "/api/v3/templates", body, write_limit());
   const auto path = "/api/v3/templates/" + name;
   if (written.ok())
-    co_await cluster_.ask(*active, "DELETE", path, "", 5s);
+    co_await cluster_.ask(*active, "DELETE", path, "", write_limit());
   co_return written.ok();
 }
 
@@ -112,6 +148,7 @@ asio::awaitable<std::optional<status_sample>> status_sampler::sample() {
   status_sample out;
   out.writes_work = co_await can_write();
   out.true_tolerance = true_tolerance(truth());
+  out.wrong_clocks = wrong_clocks();
   const auto members = reachable();
   if (members.empty()) // status would fall back to the default endpoint, which is not ours
     co_return std::nullopt;

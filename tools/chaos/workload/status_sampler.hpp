@@ -19,6 +19,8 @@ public:
   void end_phase();
   /// Call after it. Sampling resumes after `settling`.
   void begin_phase(std::string name, milliseconds settling);
+  /// The next sample asks this member first, if it can be reached.
+  void ask_first(const member& one);
   /// Whether the report has been found true, or persistently untrue, in this phase.
   [[nodiscard]] bool phase_checked() const { return checked_ || cli_.empty(); }
 
@@ -29,6 +31,9 @@ private:
   asio::awaitable<bool> can_write();
   [[nodiscard]] std::vector<member*> reachable();
   [[nodiscard]] cluster_health truth();
+  [[nodiscard]] std::vector<unsigned> wrong_clocks();
+  [[nodiscard]] milliseconds write_limit();
+  void note_checked();
   void judge(const status_sample& sample);
 
   cluster& cluster_;

@@ -11,6 +11,7 @@
 #include "tools/chaos/workload/added.hpp"
 #include "tools/chaos/workload/writers.hpp"
 
+#include <limits>
 #include <optional>
 #include <string>
 #include <vector>
@@ -42,6 +43,19 @@ struct tick {
   bool failed = false; ///< not served although the member asked was there: 5xx, or no answer
 };
 
+struct liveness_record {
+  std::string majority;  ///< the members that were healed
+  std::int64_t took = 0; ///< until they served for good, or were given up
+  std::string failure{};
+};
+
+/// From a promotion without the consent of the active node until all other nodes follow one. Two may serve meanwhile.
+struct unfenced_interval {
+  static constexpr std::int64_t open = std::numeric_limits<std::int64_t>::max();
+  std::int64_t from = 0;
+  std::int64_t until = open;
+};
+
 struct run_record {
   history registers;
   std::vector<addition> set;
@@ -59,10 +73,12 @@ struct run_record {
   std::int64_t load_until = 0;
   status_record status;
   std::vector<admin_operation> administration;
-  bool unfenced_promotion = false; ///< by an administrator, while the other node of the pair may have been running
+  std::vector<unfenced_interval> unfenced; ///< each is added when its promotion has returned; they may overlap
   std::vector<std::string> crashes;
   std::vector<std::string> internal_errors; ///< responses with the status 500
   etcd_history etcd;
+  std::optional<liveness_record> liveness;
+  std::size_t single_copies = 0; ///< additions that a node of a pair acknowledged alone
 };
 
 struct latency_summary {

@@ -323,6 +323,7 @@ asio::awaitable<void> workload::run_adder(unsigned number, bool to_list) {
       else if (stopping_ || (got.seen.answered && http_status::is_client_error(got.seen.status)))
         break;
     }
+    record_.single_copies += alone ? 1 : 0;
     if (alone) // a promotion may take it away: nobody promised more
       one.outcome = op_outcome::unknown;
     one.returned = now_ns();

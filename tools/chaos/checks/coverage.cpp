@@ -1,0 +1,130 @@
+#include "tools/chaos/checks/coverage.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <iterator>
+#include <set>
+
+namespace holdfast::chaos {
+
+namespace {
+
+/// In order of time, without overlaps.
+std::vector<unfenced_interval> merged_intervals(std::vector<unfenced_interval> all) {
+  std::ranges::sort(all, {}, &unfenced_interval::from);
+  std::vector<unfenced_interval> out;
+  for (const auto& one : all) {
+    if (!out.empty() && one.from <= out.back().until)
+      out.back().until = std::max(out.back().until, one.until);
+    else
+      out.push_back(one);
+  }
+  return out;
+}
+
+/// Earlier writes become concurrent ones just before `from`, so that any one of them can be the initial value.
+history registers_between(const history& all, std::int64_t from, std::int64_t until) {
+  history out;
+  std::set<std::uint64_t> observed;
+  for (auto op : all) {
+    if (op.called < from || op.called >= until)
+      continue;
+    if (op.outcome == op_outcome::ok && op.returned > until)
+      op.outcome = op_outcome::unknown;
+    if (op.outcome != op_outcome::refused && (op.kind == op_kind::get || op.kind == op_kind::conditional_put))
+      observed.insert(op.kind == op_kind::get ? op.value : op.expected);
+    out.push_back(std::move(op));
+  }
+  std::set<std::uint32_t> written;
+  for (auto op : all) {
+    if (op.called >= from || op.kind == op_kind::get || op.outcome == op_outcome::refused)
+      continue;
+    if (written.insert(op.key).second)
+      out.push_back({op.client, op.key, op_kind::remove, op_outcome::ok, 0, 0, from - 1, from - 1,
+                     "a fork may lose all writes"});
+    const bool finished = op.outcome == op_outcome::ok && op.returned < from;
+    if (finished && (op.kind == op_kind::remove || !observed.contains(op.value)))
+      continue;
+    op.kind = op.kind == op_kind::remove ? op_kind::remove : op_kind::put;
+    op.outcome = finished ? op_outcome::ok : op_outcome::unknown;
+    if (finished)
+      op.returned = from - 1;
+    out.push_back(std::move(op));
+  }
+  return out;
+}
+
+fenced_part part_between(const run_record& run, std::int64_t from, std::int64_t until) {
+  fenced_part out;
+  out.registers = registers_between(run.registers, from, until);
+  std::ranges::copy_if(run.acknowledged, std::back_inserter(out.acknowledged),
+                       [&](const auto& one) { return one.called >= from && one.returned <= until; });
+  std::ranges::copy_if(run.roles, std::back_inserter(out.roles),
+                       [&](const auto& one) { return one.asked >= from && one.answered <= until; });
+  if (run.true_clocks || run.unfenced.empty())
+    std::ranges::copy_if(run.terms, std::back_inserter(out.terms),
+                         [&](const auto& one) { return one.at >= from && one.at <= until; });
+  return out;
+}
+
+void skip_unfenced(const run_record& run, std::vector<skipped_check>& out) {
+  const auto moment = [&run](std::int64_t at) {
+    return at == unfenced_interval::open
+               ? "the end"
+               : fmt::format("{:.1f} s", static_cast<double>(at - run.load_from) / 1e9);
+  };
+  for (const auto& one : merged_intervals(run.unfenced))
+    out.push_back(
+        {"linearizable, one-writer, one-leader",
+         fmt::format("from {} to {}, after an unfenced promotion", moment(one.from), moment(one.until))});
+}
+
+} // namespace
+
+std::vector<fenced_part> fenced_parts(const run_record& run) {
+  std::vector<fenced_part> out;
+  auto from = std::numeric_limits<std::int64_t>::min();
+  for (const auto& one : merged_intervals(run.unfenced)) {
+    out.push_back(part_between(run, from, one.from));
+    from = one.until;
+  }
+  if (from != unfenced_interval::open)
+    out.push_back(part_between(run, from, unfenced_interval::open));
+  return out;
+}
+
+std::vector<skipped_check> skipped_checks(const scenario& what, const run_record& run, time_bounds times) {
+  std::vector<skipped_check> out;
+  const auto skip_if = [&out](bool skipped, const char* checks, std::string reason) {
+    if (skipped)
+      out.push_back({checks, std::move(reason)});
+  };
+  skip_unfenced(run, out);
+  skip_if(what.workload.clients == 0, "linearizable",
+          "no 'workload' statement, so only the final read is checked");
+  skip_if(what.set.clients + what.append.clients == 0, "no-lost-write, retries-once",
+          "no 'set' or 'append' statement");
+  skip_if(run.single_copies > 0, "no-lost-write",
+          fmt::format("{} writes that were acknowledged with one copy", run.single_copies));
+  skip_if(!run.true_clocks, "one-writer",
+          "whether a term began before its writes, because clocks were moved");
+  skip_if(!run.true_clocks && !run.unfenced.empty(), "one-leader",
+          "moved clocks hide which terms began while unfenced");
+  skip_if(!what.cluster.virtual_ip, "one-holder, no-holder, watched", "no virtual IP");
+  skip_if(what.files.clients == 0, "no-lost-file, right-bytes, equal-trees, no-leftovers, whole-files",
+          "no 'files' statement");
+  skip_if(what.etcd.clients == 0, "etcd-serializable, etcd-leases, etcd-watches", "no 'etcd' statement");
+  skip_if(what.admin.clients == 0, "no-500, really-done", "no 'admin' statement");
+  const auto& status = run.status;
+  skip_if(status.samples == 0, "true-status", "no report was compared");
+  skip_if(what.admin.clients > 0, "true-status", "while administrators change the cluster");
+  skip_if(status.samples > 0 && status.checked_phases < status.phases, "true-status",
+          fmt::format("after {} of {} steps, because the next followed too soon",
+                      status.phases - status.checked_phases, status.phases));
+  skip_if(!run.liveness, "liveness", "no 'liveness' step");
+  skip_if(times == time_bounds::reported, "time bounds", "--report-times allows 120 s for each");
+  return out;
+}
+
+} // namespace holdfast::chaos
