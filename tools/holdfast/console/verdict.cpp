@@ -133,6 +133,13 @@ const member* witness_of(const model& seen, const member& one) {
   return nullptr;
 }
 
+/// The standby of a pair names no active node, but has a finding while it reaches none.
+bool follows_in_pair(const member& one) {
+  const auto& node = or_empty(one.node);
+  return node.text("Role") == "follower" && node.whole("Voters") == 0 &&
+         !one.findings.contains("standby-no-active " + one.id);
+}
+
 /// The active member's links count, where it tells of them: a member whose API is away may still vote.
 bool votes_now(const model& seen, const member& one, const member* active) {
   const auto& role = or_empty(one.node).text("Role");
@@ -216,7 +223,8 @@ verdict judge(const model& seen) {
   for (const auto& one : seen.members()) {
     const auto* witness = out.active == nullptr ? witness_of(seen, one) : nullptr;
     if (witness != nullptr && 
-        (or_empty(witness->node).text("ActiveID") == one.id || reported_role(one) == "active"))
+        (or_empty(witness->node).text("ActiveID") == one.id || reported_role(one) == "active" ||
+         (refuses_token(seen, one) && follows_in_pair(*witness))))
       out.active = &one;
   }
   const auto voting = std::count_if(seen.members().begin(), seen.members().end(),
