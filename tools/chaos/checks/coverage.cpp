@@ -123,6 +123,9 @@ std::vector<skipped_check> skipped_checks(const scenario& what, const run_record
           fmt::format("after {} of {} steps, because the next followed too soon",
                       status.phases - status.checked_phases, status.phases));
   skip_if(!run.liveness, "liveness", "no 'liveness' step");
+  for (const auto member : run.liveness ? run.liveness->cut_off : std::vector<unsigned>())
+    out.push_back(
+        {"liveness", fmt::format("at member {}, whose link to the active member stays blocked", member)});
   skip_if(times == time_bounds::reported, "time bounds", "--report-times allows 120 s for each");
   return out;
 }

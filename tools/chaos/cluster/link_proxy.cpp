@@ -41,6 +41,7 @@ struct stream {
   struct piece {
     clock::time_point due;
     std::string bytes;
+    bool under_loss = false; ///< its retransmission can be minutes away, and must not outlast the fault
   };
   std::deque<piece> waiting;
   std::size_t bytes = 0;
@@ -185,7 +186,7 @@ asio::awaitable<void> link_proxy::state::read_side(std::shared_ptr<connection> l
     const auto at = up ? due(link->from, link->to) : due(link->to, link->from);
     if (got > 0) {
       // Pieces stay in order, so nothing overtakes a piece that was held up.
-      way.waiting.push_back({way.waiting.empty() ? at : std::max(at, way.waiting.back().due), piece});
+      way.waiting.push_back({at, piece, losing.contains(up ? link->to : link->from)});
       way.bytes += got;
     }
     way.ended = way.ended || ec;
@@ -207,8 +208,10 @@ asio::awaitable<void> link_proxy::state::write_side(std::shared_ptr<connection> 
       co_await way.wait();
       continue;
     }
-    if (const auto at = way.waiting.front().due; at > clock::now()) {
-      co_await sleep_for(at - clock::now());
+    const bool healed = way.waiting.front().under_loss && !losing.contains(receiver);
+    if (const auto at = way.waiting.front().due; at > clock::now() && !healed) {
+      const auto rest = std::min<clock::duration>(at - clock::now(), first_retransmission);
+      co_await sleep_for(rest);
       continue;
     }
     const auto piece = std::move(way.waiting.front().bytes);

@@ -93,7 +93,18 @@ asio::awaitable<std::string> liveness_phase::probe_majority() {
     co_return "no member is active";
   if (std::chrono::abs(active->clock_offset) >= 1h)
     co_return fmt::format("member {} is active with a wrong clock", active->number);
+  // An active member outside the majority rightly stays while it has a majority of its own.
+  const auto blocked = cluster_.health().blocked;
+  cut_off_.clear();
+  for (const auto* one : majority_) {
+    if (blocked.contains({one->number, active->number}) || blocked.contains({active->number, one->number}))
+      cut_off_.push_back(one->number);
+  }
+  if (cut_off_.size() == majority_.size())
+    co_return fmt::format("member {} is active, but reaches no healed member", active->number);
   for (auto* one : majority_) {
+    if (std::ranges::count(cut_off_, one->number) > 0)
+      continue;
     if (const auto failed = co_await probe_ports(*one); !failed.empty())
       co_return fmt::format("member {}: {}", one->number, failed);
   }
@@ -131,6 +142,7 @@ asio::awaitable<liveness_record> liveness_phase::run(milliseconds limit) {
       break;
     co_await sleep_for(served == 0 ? probe_pause / 2 : probe_pause);
   }
+  out.cut_off = cut_off_;
   if (out.failure.empty())
     out.failure = co_await check_status(limit);
   co_return out;

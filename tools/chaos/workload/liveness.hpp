@@ -28,6 +28,7 @@ private:
   etcd_clients& etcd_;
   status_sampler& status_;
   std::vector<member*> majority_;
+  std::vector<unsigned> cut_off_; ///< in the last round
   unsigned probes_ = 0;
 };
 

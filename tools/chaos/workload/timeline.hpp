@@ -47,6 +47,7 @@ struct liveness_record {
   std::string majority;  ///< the members that were healed
   std::int64_t took = 0; ///< until they served for good, or were given up
   std::string failure{};
+  std::vector<unsigned> cut_off{}; ///< healed members whose link to the active one stayed blocked
 };
 
 /// From a promotion without the consent of the active node until all other nodes follow one. Two may serve meanwhile.
