@@ -174,7 +174,7 @@ def active_leaps(cluster, clocks):
     event = listener.receive()
     expect((event["Type"], event["Action"]) == ("trust", "clock"), f"an event about the clock: {event}")
     wait_for(lambda: cluster.active() is not active, 20, "the role to leave the wrong clock")
-    for node in cluster.nodes:
+    for node in set(cluster.nodes) - {active}:  # by its own clock, the new active member's certificate has expired
         cluster.put(node, f"while-a-clock-is-wrong-{node.address}", "x")
     expect(agreed_roots(cluster) == before, "no root was replaced")
     clocks[active].go_wrong(0)
@@ -182,6 +182,7 @@ def active_leaps(cluster, clocks):
     passive.terminate()
     passive.start()
     wait_for(lambda: serves_all(passive), 5, "a member to link with it again")
+    wait_for(lambda: serves_all(active), 15, "the member to serve once its clock is right")
     expect(agreed_roots(cluster) == before, "nothing remains of it")
     listener.close()
 
