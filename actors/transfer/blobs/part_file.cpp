@@ -1,6 +1,9 @@
 // One body that is being received: what its writer does.
 #include "actors/transfer/blobs/part_files.hpp"
 
+#include "actors/transfer/blobs/blob_area.hpp"
+#include "messages/log_repack.hpp"
+
 #include <algorithm>
 #include <cerrno>
 
@@ -17,6 +20,14 @@ constexpr std::uint64_t cached_tail = std::uint64_t{64} << 20;
 constexpr std::uint64_t dropped_overlap = 3 * admitted_step;
 /// Hashed under the part's lock, for which others wait.
 constexpr std::uint64_t hashed_at_once = std::uint64_t{1} << 20;
+
+bool fits_as_repack(blob_files& blobs, const msg::upload_wish& wish, std::uint64_t need) {
+  if (!msg::is_repack(wish.prefix, wish.key))
+    return false;
+  const auto room = blobs.room();
+  return room && room->free_inodes >= inode_floor_of(*room) / 2 &&
+         room->free_bytes + msg::repack_allowance >= reserved_bytes(*room) + need;
+}
 
 std::string part_path(const std::string& id) {
   return area_path("in/" + id + ".part");
@@ -155,7 +166,8 @@ wal::status part_files::begin(part_file& part, const part_facts& facts) {
   constexpr std::uint64_t unknown_length = std::uint64_t{64} << 20;
   const auto length = part.length.load();
   const auto need = wish.length ? *wish.length - std::min(*wish.length, length) : unknown_length;
-  if (const auto room = blobs_->admit(need, reserved_by_others(part)); !room)
+  if (const auto room = blobs_->admit(need, reserved_by_others(part));
+      !room && !fits_as_repack(*blobs_, wish, need))
     return room;
   auto& disk = blobs_->disk();
   // Members can share this directory, and two that write one file would damage it.

@@ -2,6 +2,7 @@
 #include "actors/transfer/links/puller.hpp"
 
 #include "actors/runtime/clock.hpp"
+#include "messages/log_repack.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -50,7 +51,7 @@ void puller::follow(const std::string& member, const frames::offer& offer) {
     }
     return;
   }
-  if (facts_.status.own.full || facts_.closed)
+  if ((facts_.status.own.full && !msg::is_repack(offer.prefix, offer.key)) || facts_.closed)
     return;
   renew_client();
   auto one = std::make_shared<copy>();
