@@ -545,6 +545,9 @@ paths:
   /api/v3/jobs:
     delete:
       summary: "Delete jobs that ended, as jobsToKeep, failedJobsPurgedAfter and completeJobsPurgedAfter say, and those of machines that are gone for half an hour."
+      parameters:
+        - {name: keep, in: query, description: "Replaces jobsToKeep for this request.", schema: {type: integer}}
+        - {name: all, in: query, description: "Continue for up to 5 s instead of stopping after 500 jobs.", schema: {type: boolean}}
       responses:
         "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
         default: {$ref: "#/components/responses/Error"}

@@ -8,6 +8,7 @@ namespace holdfast::api {
 runtime::task add_missing_flags(std::shared_ptr<active_term> term);
 runtime::task purge_jobs(std::shared_ptr<active_term> term);
 runtime::task move_job_logs(std::shared_ptr<active_term> term);
+runtime::task repack_job_logs(std::shared_ptr<active_term> term);
 runtime::task revalidate_dependants(std::shared_ptr<active_term> term);
 runtime::task unpack_isos(std::shared_ptr<active_term> term);
 

@@ -25,6 +25,7 @@ void start_maintenance(const std::shared_ptr<active_term>& term) {
   runtime::spawn(term->executor, "add_missing_flags", add_missing_flags(term));
   runtime::spawn(term->executor, "purge_jobs", purge_jobs(term));
   runtime::spawn(term->executor, "move_job_logs", move_job_logs(term));
+  runtime::spawn(term->executor, "repack_job_logs", repack_job_logs(term));
   runtime::spawn(term->executor, "revalidate_dependants", revalidate_dependants(term));
   runtime::spawn(term->executor, "unpack_isos", unpack_isos(term));
 }

@@ -555,7 +555,7 @@ TEST_CASE("one search for old jobs serves many writes, which leave a job that ha
   for (std::size_t n = 0; n < 10 * most_purged; ++n)
     tx.mutations.push_back({"jobs", std::to_string(n), R"({"Machine":"gone","State":"finished"})"});
   w.storage.apply(tx);
-  const auto due = due_jobs(*w.storage.store.view(), some_time, [](std::string_view) { return true; });
+  const auto due = due_jobs(*w.storage.store.view(), some_time, [](std::string_view) { return true; }).jobs;
   REQUIRE(due.size() == tx.mutations.size());
   tx.mutations = {{"jobs", due[3].key, R"({"Machine":"gone","State":"failed"})"}};
   w.storage.apply(tx);

@@ -1,6 +1,7 @@
 // Jobs: which task comes next, what their end does to the machine, their logs, task lists and purge.
 #include "tests/unit/api/api_world.hpp"
 
+#include "actors/runtime/clock.hpp"
 #include "rebar/jobs/job_log.hpp"
 
 using namespace holdfast::api;
@@ -173,7 +174,9 @@ TEST_CASE("contract 5.1: a log and each PUT have an end, and what does not fit l
     REQUIRE(w.log(job, piece).status == 204);
   const auto full = w.start(net::http_method::put, "PUT", "jobs/" + job + "/log", "y",
                             {{"content-type", "application/octet-stream"}});
-  w.run(); // it first waits for the log to move to a file
+  CHECK_FALSE(full->answer); // it first waits for the log to move to a file
+  holdfast::runtime::clock::advance(w.loop.get_executor(), std::chrono::seconds(90));
+  w.run();
   REQUIRE(full->answer);
   check_error(*full->answer, "jobs", job, "PUT",
               {"The log of job " + job +
@@ -241,10 +244,16 @@ TEST_CASE(
       {std::string(job_log_room_prefix), "others", std::to_string(most_logged_by_all - room() - 3)}};
   w.storage.apply(full);
   const auto before = w.get("jobs/" + job + "/log").body;
+  const auto refused = w.start(net::http_method::put, "PUT", "jobs/" + job + "/log", "four");
+  CHECK_FALSE(refused->answer);
+  holdfast::runtime::clock::advance(w.loop.get_executor(), std::chrono::seconds(90));
+  w.run();
+  REQUIRE(refused->answer);
   check_error(
-      w.log(job, "four"), "jobs", job, "PUT",
+      *refused->answer, "jobs", job, "PUT",
       {"The logs of all jobs take 134217725 of at most 134217728 bytes; these 4 do not fit and were not "
-       "appended. Delete finished jobs, or purge them (DELETE jobs), to free space"},
+       "appended. Logs move to disk if there is space for files and no upgrade is unfinished. "
+       "To delete old jobs instead, run: holdfast jobs purge --keep 3"},
       507);
   CHECK(w.get("jobs/" + job + "/log").body == before);
   CHECK(w.log(job, "abc").status == 204);

@@ -5,6 +5,7 @@
 #include "actors/api/rebar/jobs/log_reader.hpp"
 #include "log_fakes.hpp"
 #include "rebar/jobs/job_log.hpp"
+#include "rebar/jobs/log_backlog.hpp"
 #include "rebar/jobs/log_head.hpp"
 #include "rebar/jobs/log_parts.hpp"
 #include "store/cluster_records.hpp"
@@ -40,18 +41,22 @@ struct log_world : world {
     REQUIRE(patch("jobs/" + job, R"([{"op":"replace","path":"/State","value":"finished"}])").status == 200);
   }
   [[nodiscard]] msg::view_ptr view() { return storage.store.view(); }
+  std::optional<log_move> next_move() {
+    const auto batch = log_backlog().next(*view(), shared.now());
+    return batch.separate.empty() ? std::nullopt : std::optional(batch.separate.front());
+  }
   /// What the active does for one log.
   bool move() {
-    const auto due = next_log_move(*view(), {});
+    const auto due = next_move();
     return due && name(*due);
   }
   bool name(const log_move& due) {
-    auto plan = plan_log_part(view(), due, files.keep(due.text));
-    return !plan.tx.mutations.empty() && storage.apply(plan.tx).status == msg::write_status::applied;
+    const auto tx = plan_log_part(view(), due, files.keep(due.text), shared.now());
+    return !tx.mutations.empty() && storage.apply(tx).status == msg::write_status::applied;
   }
   /// The whole log, as a client gets it.
   std::string text() {
-    log_reader reader(files, job, "#", log_parts(*view(), job), job_log_pieces(*view(), job));
+    log_reader reader(files, job, "#", log_extents(*view(), job), job_log_pieces(*view(), job));
     std::string out;
     const auto read = [&]() -> asio::awaitable<void> {
       for (auto piece = co_await reader.next(); !piece.empty(); piece = co_await reader.next())
@@ -91,8 +96,14 @@ TEST_CASE(
 }
 
 TEST_CASE(
-    "the log of a job that ended leaves the store at once, unless a file would cost more than it frees") {
+    "until an upgrade is finished, the log of an ended job gets a file, unless that costs more than it frees") {
   log_world w;
+  msg::global_record cluster;
+  cluster.consensus_enabled = true;
+  cluster.format = 4;
+  msg::transaction tx;
+  tx.mutations.push_back({std::string(msg::cluster_prefix), std::string(msg::global_key), to_json(cluster)});
+  w.storage.apply(tx);
   REQUIRE(w.append(lines_of(short_log - 1, 'a')) == 204);
   w.end_job();
   CHECK_FALSE(w.move());
@@ -124,7 +135,7 @@ TEST_CASE("lines that come while a log is moved stay, and a log whose moved part
   log_world w;
   REQUIRE(w.append(lines_of(long_log, 'a')) == 204);
   REQUIRE(w.append("short") == 204);
-  const auto due = next_log_move(*w.view(), {});
+  const auto due = w.next_move();
   REQUIRE(due);
   REQUIRE(w.append(" line\n") == 204);
   REQUIRE(w.append(lines_of(100'000, 'b')) == 204);
@@ -137,7 +148,7 @@ TEST_CASE("lines that come while a log is moved stay, and a log whose moved part
   REQUIRE(ended.append(lines_of(short_log + 10 + job_log_chunk, 'a')) == 204);
   REQUIRE(ended.append("x") == 204);
   ended.end_job();
-  const auto last = next_log_move(*ended.view(), {});
+  const auto last = ended.next_move();
   REQUIRE(last);
   REQUIRE(ended.append("late\n") == 204);
   CHECK(ended.text() == ended.sent);

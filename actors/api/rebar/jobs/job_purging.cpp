@@ -1,5 +1,4 @@
-// The active node deletes old jobs by itself (plan_job_purge). Nobody else would, and all job logs share a
-// limited room.
+// The active node deletes old jobs by itself (plan_job_purge).
 #include "actors/api/rebar/maintenance.hpp"
 
 #include "actors/runtime/tasks.hpp"
@@ -29,8 +28,9 @@ awaitable<std::optional<std::size_t>> purge_some_jobs(std::shared_ptr<active_ter
   auto find = [view = std::move(read.view), now = term->shared.now()] {
     return due_jobs(*view, now, [](std::string_view) { return true; });
   };
-  const auto due = co_await term->auth.run_blocking(std::move(find));
-  std::size_t remaining = due.size();
+  const auto found = co_await term->auth.run_blocking(std::move(find));
+  const auto& due = found.jobs;
+  std::size_t remaining = due.size() + found.unlisted;
   for (auto next = due.begin(); next != due.end() && !term->ended.get();) {
     read = co_await term->shared.store.read(msg::consistency::linear);
     if (!read.view)

@@ -16,10 +16,13 @@
 #include "rebar/jobs/log_parts.hpp"
 #include "rebar/tokens/machine_tokens.hpp"
 #include "util/http_status.hpp"
+#include "util/json_text.hpp"
 #include "util/json_texts.hpp"
+#include "util/work_meter.hpp"
 
 #include <boost/asio/use_awaitable.hpp>
 
+#include <algorithm>
 #include <charconv>
 
 namespace holdfast::api {
@@ -59,7 +62,7 @@ awaitable<void> get_log(request_context& ctx) {
   check_job(ctx, *view, "get", key);
   auto read = [&] { return job_log_pieces(*view, key); };
   auto pieces = co_await ctx.made(std::move(read));
-  auto parts = log_parts(*view, key);
+  auto parts = log_extents(*view, key);
   auto answer = empty_response(http_status::ok);
   answer.content_type = "application/octet-stream"; // the client streams it; the bytes need not be text
   if (parts.empty()) {
@@ -70,7 +73,8 @@ awaitable<void> get_log(request_context& ctx) {
     co_return;
   }
   // The end of the log stays in memory until a client has read all before it, however slowly.
-  constexpr std::size_t piece_of_part = std::size_t{256} << 10;
+  const auto piece_of_part =
+      std::min<std::size_t>(std::size_t{256} << 10, std::ranges::max(parts, {}, &log_extent::size).size);
   net::byte_budget::share held(ctx.first_loop().memory.streamed, ctx.who->name());
   if (!held.resize(pieces.size() + piece_of_part))
     throw api_error(unavailable("GET", "Too many log responses are waiting for slow clients; read them or "
@@ -83,18 +87,25 @@ awaitable<void> get_log(request_context& ctx) {
   co_await ctx.exchange->respond_stream(std::move(answer), reader->size(), std::move(next));
 }
 
-/// An agent may write faster than its log leaves the store: it is kept waiting, instead of being refused.
-awaitable<void> wait_for_log_room(request_context& ctx, const std::string& key, std::size_t bytes) {
-  constexpr int most_looks = 50;
+/// Agents may write faster than logs leave the store. They wait without a timeout, but after any error they close the
+/// task's output, which fails it. False: there is still no room, and a forwarding member would soon give up.
+awaitable<bool> wait_for_log_room(request_context& ctx, const std::string& key, std::size_t bytes) {
+  const auto until = runtime::clock::now() + std::chrono::seconds(90);
   constexpr std::chrono::milliseconds pause{100};
   runtime::timer alarm(ctx.exchange->executor());
-  for (int look = 0; look < most_looks; ++look) {
-    const auto view = co_await ctx.view(msg::consistency::local);
-    if (!is_log_full(*view, key, bytes))
-      co_return;
+  while (runtime::clock::now() < until) {
+    {
+      const auto view = co_await ctx.view(msg::consistency::local);
+      if (bytes == 0 || !must_append_wait(*view, key, bytes, ctx.shared.now()))
+        co_return true;
+    }
     alarm.expires_after(pause);
     co_await alarm.async_wait(boost::asio::use_awaitable);
+    if (ctx.exchange->gone())
+      throw api_error(unavailable(ctx.head().method_name, "The client disconnected"));
+    co_await ctx.still_admitted();
   }
+  co_return false;
 }
 
 /// Sends the headers of a 202 at once and completes its body when the write has committed. If the write fails, or this
@@ -129,8 +140,8 @@ awaitable<http_response> put_log(request_context& ctx) {
   upload_body body(head);
   auto bytes = co_await ctx.body(most_appended);
   body.decode(bytes, true);
-  co_await wait_for_log_room(ctx, key, bytes.size());
-  const log_writer by{ctx.first_loop().instance, ctx.shared.now()};
+  const bool admitted = co_await wait_for_log_room(ctx, key, bytes.size());
+  const log_writer by{ctx.first_loop().instance, ctx.shared.now(), admitted};
   planner plan = [&](const msg::view_ptr& view) {
     return plan_log_append(view, key, head.method_name, bytes, by);
   };
@@ -138,7 +149,7 @@ awaitable<http_response> put_log(request_context& ctx) {
   if (connected_to_agent_proxy(head) && !bytes.empty() && head.header("idempotency-key").empty()) {
     {
       const auto view = co_await ctx.view(msg::consistency::local);
-      require_log_room(*view, key, head.method_name, bytes.size());
+      require_log_room(*view, key, head.method_name, bytes.size(), admitted);
     }
     auto sent = co_await write_behind_headers(ctx, std::move(plan));
     co_return sent;
@@ -184,15 +195,68 @@ awaitable<http_response> get_actions(request_context& ctx) {
   co_return co_await respond_with_actions(ctx, view, key);
 }
 
-awaitable<http_response> purge(request_context& ctx) {
+std::optional<std::size_t> jobs_to_keep(const request_context& ctx) {
+  const auto text = ctx.head().query_value("keep");
+  if (!text)
+    return std::nullopt;
+  std::size_t count = 0;
+  const auto [end, failure] = std::from_chars(text->data(), text->data() + text->size(), count);
+  if (failure != std::errc() || end != text->data() + text->size())
+    throw api_error(undecodable(ctx.head().method_name, "keep must be a number of jobs, 0 or more"));
+  return count;
+}
+
+awaitable<due_list> find_due_jobs(request_context& ctx, std::optional<std::size_t> keep) {
+  constexpr std::size_t long_history = 20'000;
+  const auto view = co_await ctx.view();
   const auto may_delete = [&ctx](std::string_view key) {
     return ctx.may("jobs", "delete", key) && !ctx.who->hidden("jobs", key);
   };
-  planner plan = [&](const msg::view_ptr& view) {
-    return plan_job_purge(view, ctx.shared.now(), may_delete).plan;
+  auto find = [&, now = ctx.shared.now()] { return due_jobs(*view, now, may_delete, keep); };
+  due_list due;
+  if (view->count("jobs") < long_history) {
+    due = co_await ctx.made(find);
+    co_return due;
+  }
+  // The CPU limit of requests would refuse the one request that shortens the history.
+  const std::function<void()> work = [&] {
+    msg::work_meter generous(std::chrono::minutes(1));
+    due = find();
   };
-  auto answer = co_await run_write(ctx, std::move(plan));
-  co_return answer;
+  co_await ctx.do_elsewhere(work);
+  ctx.begin_next_step();
+  co_return due;
+}
+
+/// Makes one write, or with `all` as many as fit into a few seconds, so that one search serves them all.
+awaitable<http_response> purge(request_context& ctx) {
+  const bool all = ctx.query_flag("all");
+  const auto keep = jobs_to_keep(ctx);
+  const auto due = co_await find_due_jobs(ctx, keep);
+  const auto until = runtime::clock::now() + std::chrono::seconds(5);
+  std::span<const due_job> rest(due.jobs);
+  const planner plan = [&](const msg::view_ptr& view) {
+    const auto batch = rest.first(std::min(rest.size(), most_purged));
+    return plan_job_purge(view, batch, rest.size() - batch.size() + due.unlisted).plan;
+  };
+  std::uint64_t deleted = 0;
+  do {
+    auto answer = co_await run_write(ctx, plan);
+    const auto counts = json::parse(answer.body);
+    if (!all || answer.status != http_status::ok || !counts)
+      co_return answer;
+    deleted += json::number_at(*counts, "Deleted");
+    const auto view = co_await ctx.view(msg::consistency::local);
+    for (; !rest.empty(); rest = rest.subspan(1))
+      if (const auto job = view->get("jobs", rest.front().key); job && job->rev == rest.front().rev)
+        break;
+    ctx.begin_next_step();
+  } while (!rest.empty() && runtime::clock::now() < until && !ctx.rights_changed());
+  msg::json_object body;
+  body.number("Deleted", deleted).number("Remaining", rest.size() + due.unlisted);
+  if (keep) // an earlier release ignores the option, which clients can tell from this
+    body.number("Keep", *keep);
+  co_return json_response(body.take(), http_status::ok);
 }
 
 } // namespace

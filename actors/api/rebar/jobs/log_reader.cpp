@@ -22,7 +22,7 @@ constexpr std::size_t most_of_part = std::size_t{256} << 10;
 
 } // namespace
 
-log_reader::log_reader(file_client& files, std::string job, std::string heading, std::vector<msg::blob> parts,
+log_reader::log_reader(file_client& files, std::string job, std::string heading, std::vector<log_extent> parts,
                        std::string rest)
     : files_(files), job_(std::move(job)), heading_(std::move(heading)), parts_(std::move(parts)),
       rest_(std::move(rest)) {}
@@ -74,13 +74,13 @@ boost::asio::awaitable<std::string> log_reader::next_of_parts() {
     if (at_ == part.size)
       continue;
     if (!open_) {
-      auto opened = co_await files_.open(part, false);
+      auto opened = co_await files_.open(part.file, false);
       if (opened.why)
         refuse_part(job_, opened.why);
       open_ = std::move(opened.from);
     }
     const auto most = static_cast<std::size_t>(std::min<std::uint64_t>(most_of_part, part.size - at_));
-    auto piece = co_await read_piece(*open_, at_, most);
+    auto piece = co_await read_piece(*open_, part.offset + at_, most);
     if (!piece.why && piece.bytes.empty())
       piece.why = {msg::outcome::failed, "it is truncated"};
     if (piece.why)

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/serving/file_client.hpp"
+#include "rebar/jobs/log_parts.hpp"
 
 #include <boost/asio/awaitable.hpp>
 
@@ -14,7 +15,7 @@ namespace holdfast::api {
 class log_reader {
 public:
   /// `heading`, the parts, `rest`. `files` outlives the reader.
-  log_reader(file_client& files, std::string job, std::string heading, std::vector<msg::blob> parts,
+  log_reader(file_client& files, std::string job, std::string heading, std::vector<log_extent> parts,
              std::string rest);
 
   /// Of what is not skipped. Call both before next().
@@ -30,7 +31,7 @@ private:
   file_client& files_;
   std::string job_;
   std::string heading_;
-  std::vector<msg::blob> parts_;
+  std::vector<log_extent> parts_;
   std::string rest_;
   msg::source_ptr open_; ///< of parts_[part_]
   std::size_t part_ = 0;

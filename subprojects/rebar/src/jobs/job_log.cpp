@@ -11,16 +11,22 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdlib>
 
 namespace holdfast::api {
 namespace {
+
+/// A packed log keeps only the start of the digest and of the instance.
+bool has_same_bytes(const last_put& last, const last_put& now) {
+  return !last.sha256.empty() && now.sha256.starts_with(last.sha256);
+}
 
 /// True for the repeat of a PUT whose answer was lost with the API that took it. A task that polls prints the same bytes
 /// again and again; its next PUT is far more likely to be new output, and a duplicate does less harm than a gap.
 bool is_repeat(const last_put& last, const last_put& now) {
   const auto age = now.at_ms - last.at_ms;
-  return !last.recurring && last.by != now.by && last.bytes == now.bytes && last.sha256 == now.sha256 &&
-         age >= 0 && age <= repeat_window.count();
+  const bool same_api = last.bytes == 0 ? now.by.starts_with(last.by) : now.by == last.by;
+  return !last.recurring && !same_api && has_same_bytes(last, now) && age >= 0 && age <= repeat_window.count();
 }
 
 [[noreturn]] void refuse_append(const std::string& job, const std::string& method, std::uint64_t holds,
@@ -36,9 +42,11 @@ bool is_repeat(const last_put& last, const last_put& now) {
 }
 
 void check_room(const msg::object_view& view, const log_head& head, const std::string& job,
-                const std::string& method, std::size_t bytes) {
+                const std::string& method, std::size_t bytes, bool admitted) {
   if (head.moved + head.size + bytes > longest_log)
     refuse_append(job, method, head.moved + head.size, longest_log, bytes);
+  if (admitted)
+    return;
   if (head.size + bytes > most_logged)
     refuse_append(job, method, head.size, most_logged, bytes);
   const auto all = job_log_room(view);
@@ -48,7 +56,8 @@ void check_room(const msg::object_view& view, const log_head& head, const std::s
          job,
          method,
          {fmt::format("The logs of all jobs take {} of at most {} bytes; these {} do not fit and were not "
-                      "appended. Delete finished jobs, or purge them (DELETE jobs), to free space",
+                      "appended. Logs move to disk if there is space for files and no upgrade is unfinished. "
+                      "To delete old jobs instead, run: holdfast jobs purge --keep 3",
                       all, most_logged_by_all, bytes)},
          http_status::insufficient_storage});
 }
@@ -111,9 +120,9 @@ write_plan plan_log_append(const msg::view_ptr& view, const std::string& job, co
   // A job that is deleted meanwhile must not leave a log behind.
   draft.expect_unchanged("jobs", job);
   if (!is_repeat(head.last, now)) {
-    check_room(*view, head, job, method, bytes.size());
+    check_room(*view, head, job, method, bytes.size(), by.admitted);
     constexpr std::int64_t poll_pause_ms = 500; // the agent sends what a task has printed once a second
-    now.recurring = head.last.sha256 == now.sha256 &&
+    now.recurring = has_same_bytes(head.last, now) &&
                     (head.last.recurring || now.at_ms - head.last.at_ms >= poll_pause_ms);
     const auto before = room_of(head);
     append(draft, job, head, bytes);
@@ -137,12 +146,15 @@ void begin_job_log(transaction_draft& draft, std::string_view job, std::string_v
 }
 
 void require_log_room(const msg::object_view& view, const std::string& job, const std::string& method,
-                      std::size_t bytes) {
-  check_room(view, read_log_head(view, job), job, method, bytes);
+                      std::size_t bytes, bool admitted) {
+  check_room(view, read_log_head(view, job), job, method, bytes, admitted);
 }
 
-bool is_log_full(const msg::object_view& view, std::string_view job, std::size_t more) {
-  return read_log_head(view, job).size + more > most_logged;
+bool must_append_wait(const msg::object_view& view, std::string_view job, std::size_t more, msg::log_time now) {
+  constexpr std::int64_t moving_ms = 2000; // if nothing moves, the rest of the room is used without delay
+  const auto all = job_log_room(view);
+  return all + more > most_logged_by_all || read_log_head(view, job).size + more > most_logged ||
+         (all >= crowded_log_room && std::abs(now.ms - last_log_move(view).ms) < moving_ms);
 }
 
 std::string job_log_heading(const std::string& job) {
@@ -177,8 +189,9 @@ log_removal drop_job_log(transaction_draft& draft, std::string_view job) {
   }
   for (std::size_t number = head.first; number < head.end(); ++number)
     draft.remove(job_logs_prefix, log_piece_key(job, number));
-  if (head.moved > 0)
-    draft.remove(job_logs_prefix, log_parts_key(job));
+  draft.remove(job_logs_prefix, log_parts_key(job));
+  drop_packed_log(draft, job);
+  draft.expect_unchanged(job_logs_prefix, job); // also if there is no head: an append would create one
   draft.remove(job_logs_prefix, job);
   if (head.chunks > 0)
     change_log_room(draft, job, 0, room_of(head));

@@ -16,9 +16,11 @@
 #include "rebar/jobs/machine_progress.hpp"
 #include "rebar/jobs/machine_state.hpp"
 #include "rebar/prefs.hpp"
+#include "store/derived/outline.hpp"
 #include "util/http_status.hpp"
 #include "util/json_text.hpp"
 #include "util/json_texts.hpp"
+#include "util/work_meter.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -27,6 +29,8 @@
 #include <array>
 #include <charconv>
 #include <map>
+#include <queue>
+#include <tuple>
 
 namespace holdfast::api {
 namespace {
@@ -146,40 +150,21 @@ msg::object_ref unstarted_job(const msg::object_view& view, const write_request&
 struct old_job {
   due_job id;
   std::int64_t ended_s = 0;
-  bool failed = false;
-  bool left_behind = false; ///< its machine is gone
+  bool expired = false; ///< due because of its age
+
+  /// Within one second, the order of the writes decides.
+  bool operator>(const old_job& other) const {
+    return std::tie(ended_s, id.rev) > std::tie(other.ended_s, other.id.rev);
+  }
 };
 
-using jobs_by_machine = std::map<std::string, std::vector<old_job>, std::less<>>;
+/// The oldest is on top.
+using newest_jobs = std::priority_queue<old_job, std::vector<old_job>, std::greater<>>;
 
-jobs_by_machine ended_jobs(const msg::object_view& view, bool only_left_behind,
-                           const std::function<bool(std::string_view key)>& may_delete) {
-  const projection fields({"Machine", "State", "Current", "EndTime"});
-  const projection owner({"Machine"});
-  jobs_by_machine out;
-  view.scan("jobs", "", [&](std::string_view key, const msg::object_ref& stored) {
-    json::small_memory trees;
-    if (only_left_behind &&
-        view.get("machines", json::text_at(owner.parse(*stored, &trees.get()), "Machine")))
-      return true;
-    if (!may_delete(key))
-      return true;
-    const auto job = fields.parse(*stored, &trees.get());
-    const auto state = json::text_at(job, "State");
-    const auto machine = json::text_at(job, "Machine");
-    const bool left_behind = !view.get("machines", machine);
-    // A job without its machine can never go on, whatever its state.
-    if (!left_behind && (json::flag_at(job, "Current") || !has_ended(state)))
-      return true;
-    const auto ended = parse_time(json::text_at(job, "EndTime"));
-    out[std::string(machine)].push_back(
-        {{std::string(key), stored->rev}, ended ? ended->seconds : 0, state == "failed", left_behind});
-    return true;
-  });
-  for (auto& [machine, jobs] : out)
-    std::stable_sort(jobs.begin(), jobs.end(),
-                     [](const old_job& a, const old_job& b) { return a.ended_s > b.ended_s; });
-  return out;
+/// Reads the field without parsing the job. A UUID has nothing to escape.
+std::string_view machine_of_job(const msg::object_record& job) {
+  const auto text = msg::field_text(job, "Machine");
+  return text.size() < 2 ? std::string_view() : text.substr(1, text.size() - 2);
 }
 
 std::optional<std::int64_t> age_limit_s(const pref_map& prefs, std::string_view name) {
@@ -360,31 +345,60 @@ std::optional<write_plan> end_current_job(transaction_draft& draft, const write_
   return std::nullopt;
 }
 
-std::vector<due_job> due_jobs(const msg::object_view& view, msg::log_time now,
-                              const std::function<bool(std::string_view key)>& may_delete) {
+due_list due_jobs(const msg::object_view& view, msg::log_time now,
+                  const std::function<bool(std::string_view key)>& may_delete, std::optional<std::size_t> keep) {
   const auto prefs = read_prefs(view);
-  const auto keep = keep_limit(prefs);
+  if (!keep)
+    keep = keep_limit(prefs);
   const auto failed_after = age_limit_s(prefs, "failedJobsPurgedAfter");
   const auto complete_after = age_limit_s(prefs, "completeJobsPurgedAfter");
-  std::vector<due_job> out;
-  for (const auto& [machine, jobs] :
-       ended_jobs(view, !keep && !failed_after && !complete_after, may_delete)) {
-    for (std::size_t rank = 0; rank < jobs.size(); ++rank) {
-      const auto& job = jobs[rank];
-      const auto& limit = job.failed ? failed_after : complete_after;
-      const auto age_s = now.ms / job_ms_per_s - job.ended_s;
-      const bool old = (limit && age_s > *limit) || (job.left_behind && age_s > jobs_outlive_machine.count());
-      if (old || (keep && rank >= *keep))
-        out.push_back(job.id);
+  const projection fields({"State", "Current", "EndTime"});
+  std::map<std::string, newest_jobs> kept;
+  due_list out;
+  const auto add = [&out](const due_job& job) {
+    if (out.jobs.size() < most_listed_due)
+      out.jobs.push_back(job);
+    else
+      ++out.unlisted;
+  };
+  view.scan("jobs", "", [&](std::string_view key, const msg::object_ref& stored) {
+    msg::work_meter::spend(16);
+    const auto machine = machine_of_job(*stored);
+    const bool left_behind = !view.get("machines", machine);
+    if ((!left_behind && !keep && !failed_after && !complete_after) || !may_delete(key))
+      return true;
+    json::small_memory trees;
+    const auto job = fields.parse(*stored, &trees.get());
+    const auto state = json::text_at(job, "State");
+    // A job without its machine can never go on, whatever its state.
+    if (!left_behind && (json::flag_at(job, "Current") || !has_ended(state)))
+      return true;
+    const auto ended = parse_time(json::text_at(job, "EndTime"));
+    old_job one{{std::string(key), stored->rev}, ended ? ended->seconds : 0};
+    const auto& limit = state == "failed" ? failed_after : complete_after;
+    const auto age_s = now.ms / job_ms_per_s - one.ended_s;
+    one.expired = (limit && age_s > *limit) || (left_behind && age_s > jobs_outlive_machine.count());
+    if (one.expired)
+      add(one.id);
+    if (!keep)
+      return true;
+    auto& newest = kept[std::string(machine)];
+    newest.push(std::move(one));
+    if (newest.size() > *keep) {
+      if (!newest.top().expired)
+        add(newest.top().id);
+      newest.pop();
     }
-  }
+    return true;
+  });
   return out;
 }
 
-job_purge plan_job_purge(const msg::view_ptr& view, std::span<const due_job> jobs) {
+job_purge plan_job_purge(const msg::view_ptr& view, std::span<const due_job> jobs, std::size_t later) {
   const auto& desc = *find_kind("jobs");
   transaction_draft draft(view);
   job_purge out;
+  out.remaining = later;
   for (const auto& [key, rev] : jobs) {
     if (const auto stored = view->get("jobs", key); !stored || stored->rev != rev)
       continue;
@@ -399,11 +413,6 @@ job_purge plan_job_purge(const msg::view_ptr& view, std::span<const due_job> job
   out.plan.body = msg::json_object().number("Deleted", out.deleted).number("Remaining", out.remaining).take();
   out.plan.tx = draft.take();
   return out;
-}
-
-job_purge plan_job_purge(const msg::view_ptr& view, msg::log_time now,
-                         const std::function<bool(std::string_view key)>& may_delete) {
-  return plan_job_purge(view, due_jobs(*view, now, may_delete));
 }
 
 } // namespace holdfast::api

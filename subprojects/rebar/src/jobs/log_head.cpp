@@ -2,6 +2,7 @@
 
 #include "objects/text/stored_json.hpp"
 #include "rebar/jobs/job_log.hpp"
+#include "rebar/jobs/log_parts.hpp"
 #include "util/base64.hpp"
 
 #include <fmt/format.h>
@@ -11,6 +12,9 @@
 
 namespace holdfast::api {
 namespace {
+
+constexpr std::string_view moved_room_key = "moved";
+constexpr std::string_view last_move_key = "last-move";
 
 /// Appends of different jobs must not wait for one counter: it is kept in 256 parts (FNV-1a of the key).
 std::string shard_of(std::string_view job) {
@@ -47,7 +51,18 @@ log_head parse_log_head(const msg::object_ref& stored) {
 }
 
 log_head read_log_head(const msg::object_view& view, std::string_view job) {
-  return parse_log_head(view.get(job_logs_prefix, job));
+  if (const auto stored = view.get(job_logs_prefix, job))
+    return parse_log_head(stored);
+  auto packed = read_packed_log(view, job);
+  log_head out;
+  if (packed.slices.empty())
+    return out;
+  for (const auto& slice : packed.slices)
+    out.moved += slice.size;
+  for (const auto& part : log_parts(view, job))
+    out.moved += part.size;
+  out.last = std::move(packed.last);
+  return out;
 }
 
 std::string to_json(const log_head& head) {
@@ -79,8 +94,23 @@ void change_log_room(transaction_draft& draft, std::string_view job, std::size_t
   draft.put(job_log_room_prefix, shard, std::to_string(before - std::min(before, less)));
 }
 
+void count_moved_room(transaction_draft& draft, std::size_t freed, msg::log_time now) {
+  const auto stored = draft.base().get(job_log_room_prefix, moved_room_key);
+  const std::uint64_t before = stored ? msg::number_of(*stored) : 0;
+  draft.put(job_log_room_prefix, moved_room_key,
+            std::to_string(before - std::min(freed, job_log_room(draft.base()))));
+  draft.put(job_log_room_prefix, last_move_key, fmt::format(R"({{"At":{}}})", now.ms));
+}
+
+msg::log_time last_log_move(const msg::object_view& view) {
+  const auto doc = json::parse_stored(view.get(job_log_room_prefix, last_move_key));
+  return {doc ? json::integer_at(*doc, "At") : 0};
+}
+
 std::size_t job_log_room(const msg::object_view& view) {
-  return view.sum(job_log_room_prefix);
+  // Deleting a log that was never counted can make the sum negative.
+  const auto sum = static_cast<std::int64_t>(view.sum(job_log_room_prefix));
+  return static_cast<std::size_t>(std::max<std::int64_t>(sum, 0));
 }
 
 } // namespace holdfast::api

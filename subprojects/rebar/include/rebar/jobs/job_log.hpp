@@ -7,6 +7,8 @@
 //   _job_logs/<job uuid>/<8 digits>  JSON string: base64 of 3 to 64 KiB, the last of less; from 00000000 on
 //   _job_logs/<job uuid>/parts       {"Parts": what left the store}
 //   _job_log_room/<2 hex digits>     JSON number: the room that the logs of the jobs of this shard take
+//   _job_log_room/moved              JSON number: minus the room that has moved to files since format 5, modulo 2^64
+//   _job_log_room/last-move          {"At": milliseconds of log time}
 // "Last" is {"Bytes": n, "Sha256": hex, "By": which API took it, "At": milliseconds of log time}, and has
 // "Recurring":true if that PUT equals the one before it. Once something left the
 // store, the head also has "First", the number of the first piece, and "Moved", the bytes that left. Until then
@@ -34,6 +36,8 @@ inline constexpr std::size_t most_logged = std::size_t{4} << 20;
 /// because small pieces take memory too. Writers that come at once may exceed it by what each of them
 /// appends.
 inline constexpr std::size_t most_logged_by_all = std::size_t{128} << 20;
+/// From this much on, appends wait for as long as logs are moving to files.
+inline constexpr std::size_t crowded_log_room = std::size_t{16} << 20;
 inline constexpr std::size_t job_log_piece_cost = 256;
 /// A last piece with a shorter text is written again, together with the next bytes.
 inline constexpr std::size_t job_log_short = std::size_t{4} << 10;
@@ -46,6 +50,7 @@ inline constexpr std::chrono::milliseconds repeat_window{60'000};
 struct log_writer {
   std::string instance;
   msg::log_time now;
+  bool admitted = false; ///< it has found room, and is not refused if others took that room first
 };
 
 /// Appends `bytes` (at most most_appended) to the log of a job. Answers 204. Throws 422 for an unknown job,
@@ -59,10 +64,11 @@ struct log_writer {
 
 /// Throws the 413 or 507 with which plan_log_append() would refuse that many bytes.
 void require_log_room(const msg::object_view& view, const std::string& job, const std::string& method,
-                      std::size_t bytes);
+                      std::size_t bytes, bool admitted);
 
-/// True when that many bytes more would be refused with 413 until a part of the log has left the store.
-[[nodiscard]] bool is_log_full(const msg::object_view& view, std::string_view job, std::size_t more);
+/// True when an append of that many bytes should wait until logs have left the store.
+[[nodiscard]] bool must_append_wait(const msg::object_view& view, std::string_view job, std::size_t more,
+                                    msg::log_time now);
 
 /// The line "Log for Job: <uuid>", with which every log begins.
 [[nodiscard]] std::string job_log_heading(const std::string& job);

@@ -69,18 +69,25 @@ struct due_job {
   msg::revision rev;
 };
 
+/// Bounds the memory of a purge, which may run when little is left.
+inline constexpr std::size_t most_listed_due = 50'000;
+
+struct due_list {
+  std::vector<due_job> jobs;
+  std::size_t unlisted = 0; ///< due as well
+};
+
 /// The jobs that ended and are not their machine's current one, as the prefs say: beyond the newest
 /// `jobsToKeep` of a machine, or older than `failedJobsPurgedAfter` / `completeJobsPurgedAfter`. Without any
 /// prefs, those whose machine is gone for jobs_outlive_machine, whatever their state. `may_delete` hides what the
-/// asker has no right to. Reads every job.
-[[nodiscard]] std::vector<due_job> due_jobs(const msg::object_view& view, msg::log_time now,
-                                            const std::function<bool(std::string_view key)>& may_delete);
+/// asker has no right to. `keep` replaces `jobsToKeep`. Reads every job.
+[[nodiscard]] due_list due_jobs(const msg::object_view& view, msg::log_time now,
+                                const std::function<bool(std::string_view key)>& may_delete,
+                                std::optional<std::size_t> keep = std::nullopt);
 
 /// Removes up to most_purged of these jobs, and no more than one write holds. A job that has changed since it was
-/// found stays, and does not count as remaining.
-[[nodiscard]] job_purge plan_job_purge(const msg::view_ptr& view, std::span<const due_job> jobs);
-/// The same for all due_jobs().
-[[nodiscard]] job_purge plan_job_purge(const msg::view_ptr& view, msg::log_time now,
-                                       const std::function<bool(std::string_view key)>& may_delete);
+/// found stays, and does not count as remaining. `later` is the number of further jobs that do.
+[[nodiscard]] job_purge plan_job_purge(const msg::view_ptr& view, std::span<const due_job> jobs,
+                                       std::size_t later = 0);
 
 } // namespace holdfast::api

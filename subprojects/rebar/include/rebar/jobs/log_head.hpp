@@ -35,6 +35,7 @@ struct log_head {
 
 /// All zero for a log that is not there.
 [[nodiscard]] log_head parse_log_head(const msg::object_ref& stored);
+/// Also reconstructs the head of a log that is completely packed.
 [[nodiscard]] log_head read_log_head(const msg::object_view& view, std::string_view job);
 [[nodiscard]] std::string to_json(const log_head& head);
 
@@ -48,5 +49,8 @@ struct log_head {
 /// Counts in the transaction that the log of a job takes more or less room. Logs from before rooms were counted are not
 /// in the sum, so less may be there than is taken away.
 void change_log_room(transaction_draft& draft, std::string_view job, std::size_t more, std::size_t less);
+/// Counts room that a move frees, without writing a shard: a pack would touch them all, and conflict with every append.
+void count_moved_room(transaction_draft& draft, std::size_t freed, msg::log_time now);
+[[nodiscard]] msg::log_time last_log_move(const msg::object_view& view);
 
 } // namespace holdfast::api
