@@ -309,11 +309,12 @@ private:
       used = std::max(used, limit == 0 ? 0 : api_of(member).log_bytes.value_or(0) * percent / limit);
     }
     if (used >= warned_at)
-      add("job-logs-full", severity::warning, "",
-          fmt::format("job logs use {} % of their quota; when it is full, agents cannot append to them",
+      add("job-logs-full", used >= percent - 1 ? severity::error : severity::warning, "",
+          fmt::format("job logs use {} % of their memory because they are not moving to disk; when it is full, "
+                      "tasks fail",
                       used),
-          "limit how many finished jobs are kept (holdfast prefs set jobsToKeep 3), then delete the rest "
-          "now: holdfast jobs purge");
+          "make space for files and finish any upgrade, or delete all but the newest jobs of each machine: "
+          "holdfast jobs purge --keep 3");
   }
 
   /// Different timings are safe, but a fail-over then takes as long as the longest lease.

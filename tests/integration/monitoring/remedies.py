@@ -262,7 +262,7 @@ def test_one_node(place, operator):
 def test_job_logs(place, operator):
     """Without room for files, the logs stay in the store."""
     if not SOAK:  # the finding needs more than 100 MB of logs
-        return ran.extend(["holdfast prefs set jobsToKeep 3", "holdfast jobs purge"])
+        return ran.extend(["holdfast jobs purge --keep 3"])
     node = place.node(extra=["--files-limit", "1MiB"]).start()
     client, jobs, piece = node.client(), 27, b"x" * 1_000_000
     client.call("POST", "tasks", {"Name": "talks"})

@@ -10,6 +10,7 @@
 
 #include <array>
 #include <iostream>
+#include <optional>
 #include <ostream>
 
 namespace holdfast::cli {
@@ -116,6 +117,41 @@ static void print_job_log(context& c, request what) {
   print({});
 }
 
+/// The server responds after a few seconds, however many jobs remain.
+static void purge_all_jobs(context& c, const std::optional<std::string>& keep) {
+  query options{{"all", "true"}};
+  if (keep)
+    options.emplace_back("keep", *keep);
+  std::uint64_t deleted = 0;
+  for (bool more = true; more;) {
+    const auto answer = c.server().send("DELETE", "jobs", "", options);
+    if (keep && json::member(answer, "Keep") == nullptr)
+      throw failure{"the active member runs a release without --keep. Run `holdfast prefs set jobsToKeep " + *keep +
+                    "`, then `holdfast jobs purge --all`"};
+    deleted += json::number_at(answer, "Deleted");
+    more = json::number_at(answer, "Remaining") > 0;
+  }
+  c.print(parse_json(fmt::format(R"({{"Deleted":{},"Remaining":0}})", deleted), "the result"));
+}
+
+static void add_purge_command(CLI::App& group, context& c) {
+  auto* purge = group.add_subcommand("purge", "delete up to 500 old jobs according to the preferences");
+  auto count = std::make_shared<std::string>();
+  auto all = std::make_shared<bool>(false);
+  purge->add_flag("--all", *all, "continue until no such job remains");
+  auto* keep = purge->add_option("--keep", *count,
+                                 "keep N ended jobs of each machine besides its current one; implies --all");
+  keep->type_name("N");
+  purge->callback([&c, all, keep, count] {
+    if (keep->count() > 0)
+      purge_all_jobs(c, *count);
+    else if (*all)
+      purge_all_jobs(c, std::nullopt);
+    else
+      c.print(c.server().send("DELETE", "jobs", ""));
+  });
+}
+
 void add_job_commands(CLI::App& group, context& c) {
   struct job_words {
     std::string id;
@@ -164,9 +200,7 @@ void add_job_commands(CLI::App& group, context& c) {
     c.print(c.server().get(join("jobs", join(a->id, "actions")), std::move(q)));
   });
 
-  group.add_subcommand("purge", "delete old jobs according to the preferences")->callback([&c] {
-    c.print(c.server().send("DELETE", "jobs", ""));
-  });
+  add_purge_command(group, c);
 }
 
 } // namespace holdfast::cli
