@@ -30,7 +30,7 @@ AREAS = {
     "actors/api/rebar": "clients/ provisioning/ api/input_objects previous/newer_rules",
     "actors/api/rebar/boot": "boot/ provisioning/ services/first_boot previous/old_bootenvs",
     "actors/api/rebar/content": "cli/packs clients/one_node",
-    "actors/api/rebar/jobs": "api/job_log api/machines_gone files/files_logs clients/machines clients/agent_proxy provisioning/",
+    "actors/api/rebar/jobs": "api/job_ api/machines_gone files/files_logs clients/machines clients/agent_proxy provisioning/",
     "actors/api/rebar/render": "clients/render cli/render_cli boot/boot_rendering provisioning/ previous/old_templates",
     "actors/api/system": "cluster/status cli/ha_verbs monitoring/monitoring hosts/readiness",
     "actors/api/web": "monitoring/page.py",
@@ -62,7 +62,7 @@ AREAS = {
     "subprojects/objects": "api/ cli/cli.py clients/ etcd/access services/key services/locks",
     "subprojects/pmap": "storage/catch_up",
     "subprojects/raft": "cluster/failovers cluster/cluster.py chaos/simulated/",
-    "subprojects/rebar": "clients/ provisioning/ boot/ api/input_objects api/job_log api/machines_gone cli/packs cli/render_cli "
+    "subprojects/rebar": "clients/ provisioning/ boot/ api/input_objects api/job_ api/machines_gone cli/packs cli/render_cli "
                          "files/files_logs previous/newer_rules previous/old_",
     "subprojects/store": "storage/ previous/",
     "subprojects/util": "*/input_",
