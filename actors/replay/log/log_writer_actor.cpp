@@ -89,14 +89,14 @@ log_writer_impl::behavior_type log_writer_impl::make_behavior() {
         tell_synced();
       },
       [this](flush_atom) { flush(); },
-      [this](hint_atom) { save_hint(); },
+      [this](hint_atom) { hint_due(); },
       [this](space_atom) { watch_space(); },
       [this](reclaim_atom) { reclaim(); },
       [this](base_atom) {
         base_retry_pending_ = false;
         begin_next_base();
       },
-      [this](job_atom, const finished_job& job) { base_written(*job); },
+      [this](job_atom, const finished_job& job) { take_base(job); },
   };
 }
 
@@ -318,6 +318,23 @@ void log_writer_impl::schedule_hint() {
     return;
   const auto delay = std::clamp<steady_clock::duration>(4 * last_sync_, hint_delay, longest_hint_delay);
   delayed_send(this, std::chrono::ceil<std::chrono::milliseconds>(delay), hint_atom::value);
+}
+
+void log_writer_impl::hint_due() {
+  hint_pending_ = false;
+  if (std::exchange(postpones_hint_, false))
+    return schedule_hint();
+  save_hint();
+}
+
+// A cut takes four syncs, and installing its base two. A write that waited for both and for the hint would make a slow disk look
+// stalled (rule R4). So the base goes behind the flush that is queued, and the next hint is postponed.
+void log_writer_impl::take_base(const finished_job& job) {
+  if (flush_pending_ && !std::exchange(base_requeued_, true))
+    return send(this, job_atom::value, job);
+  base_requeued_ = false;
+  postpones_hint_ = 4 * last_sync_ > hint_delay;
+  base_written(*job);
 }
 
 void log_writer_impl::save_hint() {

@@ -141,6 +141,8 @@ private:
   void store_chunk(const msg::snapshot_bytes& chunk);
   void install(const raft::snapshot_meta& meta, bool keep);
   void schedule_hint();
+  void hint_due();
+  void take_base(const finished_job& job);
   void save_hint();
   [[nodiscard]] bool save_commit();
   /// See msg::log_source_actor (log_writer_streams.cpp).
@@ -167,6 +169,8 @@ private:
   std::vector<caf::actor_addr> synced_watchers_;
   bool flush_pending_ = false;
   bool hint_pending_ = false;
+  bool postpones_hint_ = false;
+  bool base_requeued_ = false;
   std::string low_space_; ///< why only deletions are accepted; empty: all writes are
   std::optional<std::chrono::steady_clock::time_point> full_since_;
   std::chrono::steady_clock::time_point room_until_; ///< so long the last look at the free bytes holds
