@@ -66,10 +66,15 @@ health_facts consensus_impl::facts_of_health(raft::instant at) const {
     if (!member.voter || member.id == state.self)
       continue;
     ++out.other_voters;
-    if (const auto* digest = digests_.of(member.id, at))
-      out.others.push_back(digest);
-    if (const auto offset = digests_.clock_offset(member.id, at, time_of_day_us()))
+    const auto* digest = digests_.of(member.id, at);
+    if (digest == nullptr)
+      continue;
+    out.others.push_back(digest);
+    const auto offset = digests_.clock_offset(member.id, at, time_of_day_us());
+    if (offset)
       out.clock_offsets.push_back(*offset);
+    if (offset && has_median_clock(*digest))
+      out.median_offset = offset;
   }
   return out;
 }

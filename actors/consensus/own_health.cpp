@@ -206,11 +206,16 @@ void own_health::judge_disk_wait(const health_facts& facts, raft::instant now, h
 /// The fault outlasts the majority that found it, or the failure of one witness would make this member a successor.
 void own_health::judge_clock(const health_facts& facts, raft::instant now, health_verdict& out) {
   const auto& offsets = facts.clock_offsets;
-  const auto error = msg::outvoted_by({}, offsets, facts.other_voters + 1);
+  auto error = msg::outvoted_by({}, offsets, facts.other_voters + 1);
   const auto differing = std::ranges::count_if(offsets, msg::exceeds_clock_limit);
+  const bool confirmed = is_majority(std::ssize(offsets) + 1 - differing, facts);
+  // In a partial partition. Of an odd number of clocks, the median is within one limit of that member's.
+  if (const auto& median = facts.median_offset;
+      !error && !confirmed && median && facts.other_voters % 2 == 0 && msg::exceeds_clock_limit(*median / 2))
+    error = -*median;
   if (has_lasted(outvoted_since_, error.has_value(), now, wrong_clock_for))
     clock_error_ = error;
-  else if (differing == 0 || is_majority(std::ssize(offsets) + 1 - differing, facts))
+  else if (differing == 0 || confirmed)
     clock_error_.reset();
   if (clock_error_)
     note_fault(out, msg::part::clock, 14, msg::describe_clock(*clock_error_) + " the majority's");

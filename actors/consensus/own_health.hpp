@@ -39,6 +39,7 @@ struct health_facts {
   raft::limits limits{};
   msg::listener_faults listeners{};
   std::vector<std::chrono::milliseconds> clock_offsets{}; ///< of the other voters that are heard
+  std::optional<std::chrono::milliseconds> median_offset{}; ///< of one of them for which has_median_clock() holds
 };
 
 struct health_verdict {

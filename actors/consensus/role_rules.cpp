@@ -41,6 +41,10 @@ bool reports_actors(const msg::member_digest& digest) {
   return std::ranges::none_of(earlier, [&](std::string_view release) { return digest.version.starts_with(release); });
 }
 
+bool judges_its_clock(const msg::member_digest& digest) {
+  return !digest.fit_alone && reports_actors(digest) && !digest.version.starts_with("0.4.");
+}
+
 /// Whether the role would be better off on that member. `rule`: 0 for a cause that is no illness.
 bool is_better_off(const role_situation& present, const role_candidate& other, unsigned rule) {
   const auto its = standing_of(other.digest, present.needs_address);
@@ -74,8 +78,12 @@ bool is_better_off(const role_situation& present, const role_candidate& other, u
 
 } // namespace
 
+bool has_median_clock(const msg::member_digest& digest) {
+  return judges_its_clock(digest) && digest.unheard == 0 && !digest.shows(14);
+}
+
 msg::member_digest digest_for(const msg::member_digest* reader, msg::member_digest own) {
-  if (reader == nullptr || (reports_actors(*reader) && !reader->version.starts_with("0.4.")))
+  if (reader == nullptr || judges_its_clock(*reader))
     return own;
   for (auto* cause : {&own.illness, &own.leaves_for}) {
     if (*cause == "R14")

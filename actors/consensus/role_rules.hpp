@@ -29,6 +29,9 @@ enum class standing : std::uint8_t {
   useless, ///< it serves nobody
 };
 
+/// Whether that member hears all others, and no majority's clocks are far from its own.
+[[nodiscard]] bool has_median_clock(const msg::member_digest& digest);
+
 /// What is sent to the member whose digest is `reader` (null: unknown). Releases before 0.5.0 would ignore R14 and hand the role
 /// to a member with a wrong clock, so they are told R11, that calls to its API fail.
 [[nodiscard]] msg::member_digest digest_for(const msg::member_digest* reader, msg::member_digest own);
