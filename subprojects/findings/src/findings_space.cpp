@@ -22,7 +22,7 @@ std::string deletion_command(const std::string& consumer) {
   if (consumer == "keys")
     return "`holdfast kv delete KEY`";
   if (consumer == "jobs" || consumer == "job logs")
-    return "`holdfast jobs purge`";
+    return "`holdfast jobs purge --keep 3`";
   return fmt::format("`holdfast {} destroy ID`", consumer);
 }
 
