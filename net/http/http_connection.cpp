@@ -101,8 +101,19 @@ void http_connection::give_way() {
     abort();
 }
 
+bool http_connection::excuse_delay() {
+  error_code ignored;
+  if (!idle_ || shut_down_ || close_after_ || shared_->stopping || !stream_ || stream_->next_layer().available(ignored) == 0)
+    return false;
+  expire_in(shared_->limits().handshake_time);
+  return true;
+}
+
 bool http_connection::is_newcomer() const {
-  return !answered_ && !between_ && shared_->now - accepted_at_ < shared_->limits().newcomer_time;
+  const auto grace = shared_->limits().newcomer_time;
+  if (handshaking_) // it has a deadline of its own
+    return grace.count() > 0;
+  return !answered_ && !between_ && shared_->now - new_since_ < grace;
 }
 
 bool http_connection::belongs_to(const std::string& user) {
@@ -190,9 +201,12 @@ asio::awaitable<bool> http_connection::handshake() {
     co_return true;
   expire_in(shared_->limits().handshake_time);
   ++shared_->handshaking;
+  handshaking_ = true;
   error_code ec;
   co_await stream_->handshake(tls_stream::server, ec);
   --shared_->handshaking;
+  handshaking_ = false;
+  new_since_ = std::chrono::steady_clock::now();
   if (ec) {
     ++shared_->stats.handshakes_failed;
     co_return false;

@@ -96,6 +96,8 @@ public:
   void recall();
   /// Nothing in progress: between two requests or before the first.
   [[nodiscard]] bool idle() const { return idle_; }
+  /// Moves the deadline if a step of the handshake or a request has arrived, and a busy server has yet to read it.
+  [[nodiscard]] bool excuse_delay();
   [[nodiscard]] std::chrono::steady_clock::time_point deadline() const { return deadline_; }
 
   // What an exchange asks of its connection.
@@ -183,6 +185,7 @@ private:
   std::string body_error_text_;
   std::function<bool(std::size_t)> body_room_; ///< asked before read_body takes more memory
 
+  bool handshaking_ = false;
   bool idle_ = true;
   bool answered_ = false;
   bool answers_in_pieces_ = false; ///< then each write lets other connections pass
@@ -190,7 +193,7 @@ private:
   bool close_after_ = false;
   bool upgraded_ = false;
   bool shut_down_ = false; ///< its last response is with the kernel
-  std::chrono::steady_clock::time_point accepted_at_ = shared_->now;
+  std::chrono::steady_clock::time_point new_since_ = shared_->now; ///< its accept, then its handshake
   std::chrono::steady_clock::time_point busy_since_;
   bool between_ = false;                    ///< between two requests, waiting for the next one's first byte
   bool leaving_ = false;                    ///< told to end while between two requests

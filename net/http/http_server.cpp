@@ -112,7 +112,7 @@ void http_server::state::cut_late() {
   refresh_clock();
   std::vector<std::shared_ptr<http_connection>> late;
   for (const auto& connection : shared->open)
-    if (connection->deadline() <= shared->now)
+    if (connection->deadline() <= shared->now && !connection->excuse_delay())
       late.push_back(connection);
   for (const auto& connection : late) {
     ++shared->stats.timed_out;
