@@ -1,4 +1,5 @@
 // When leases expire.
+#include "etcd/limits.hpp"
 #include "test_keyspace.hpp"
 
 #include <doctest/doctest.h>
@@ -63,6 +64,57 @@ TEST_CASE("the longest TTL does not overflow the clock, and a short one is raise
   CHECK(space.run<pb::LeaseResponse>("lease_grant {TTL: -1}").ttl() == 2);
   space.pass(2s);
   CHECK(space.head().leases == 1);
+}
+
+TEST_CASE("a renewal during a batch is taken only if that batch cannot end the lease") {
+  test_keyspace space;
+  for (const char* text :
+       {"lease_grant {ID: 1 TTL: 5}", "lease_grant {ID: 2 TTL: 7}", "lease_grant {ID: 3 TTL: 60}"})
+    space.run(text);
+  renewal_book book;
+  const auto horizon = space.now + 6s; // a renewal has waited since then
+  space.now += 8s;
+  book.begin_batch(space.owner->timers, space.keys(), horizon);
+  CHECK_FALSE(book.note(1, space.now));
+  CHECK(book.note(2, space.now));
+  auto batch = space.keys();
+  space.owner->run(batch, space.now);
+  space.add(batch, from_text<pb::Request>("lease_revoke {ID: 3}"));
+  book.note_proposal(batch, space.keys());
+  CHECK_FALSE(book.note(3, space.now));
+  space.commit(batch);
+  for (const auto span : {6999ms, 1ms}) {
+    CHECK(space.head().leases == 1);
+    book.end_batch();
+    book.begin_batch(space.owner->timers, space.keys(), space.now + span);
+    space.pass(span);
+  }
+  CHECK(space.head().leases == 0);
+}
+
+TEST_CASE("a user who takes all leases leaves some for others") {
+  test_keyspace space;
+  auto keys = space.keys();
+  keys.head.leases = limits::leases - 5;
+  lease_reserve reserve;
+  std::uint64_t number = 0;
+  const lease_clock clock{space.owner->timers, space.now, [&number] { return number += 2; }};
+  const auto request = from_text<pb::Request>("lease_grant {TTL: 10}");
+  const auto take_all = [&](const std::string& user) {
+    const auto before = keys.head.leases;
+    try {
+      while (execute(keys, request, {space.who, 0, &clock, &reserve, user})) {
+      }
+    } catch (const status& error) {
+      CHECK(error.number == code::resource_exhausted);
+    }
+    return keys.head.leases - before;
+  };
+  CHECK(take_all("leaking") == 1005);
+  revoke_lease(keys, 100);
+  CHECK(take_all("leaking") == 1);
+  for (int user = 1; user <= 10; ++user)
+    CHECK(take_all(std::to_string(user)) == (user < 10 ? 1000 : 0));
 }
 
 TEST_CASE("the fullest lease can expire") {

@@ -1,5 +1,7 @@
 // No request holds the event loop: what is long goes to workers, fairly shared, and ends with its budget.
+#include "actors/serving/expiry_horizon.hpp"
 #include "actors/serving/fair_queue.hpp"
+#include "actors/serving/round_robin.hpp"
 #include "actors/serving/work_pool.hpp"
 #include "api_world.hpp"
 #include "tests/unit/timing.hpp"
@@ -191,6 +193,28 @@ TEST_CASE("work goes by turns: whoever used least lately is next, and nobody has
   queue.leave(b3, 0ms, now);
   CHECK(queue.waiting() == 0);
   CHECK_FALSE(queue.next(now));
+}
+
+TEST_CASE("users take turns in a round robin, and each keeps its own order") {
+  holdfast::serving::round_robin<char> queue;
+  for (const char item : {'b', 'c', 'd'})
+    queue.push_back("flooding", item);
+  queue.push_back("quiet", '1');
+  queue.push_front("flooding", 'a');
+  std::string order;
+  while (!queue.empty())
+    order += queue.pop();
+  CHECK(order == "a1bcd");
+}
+
+TEST_CASE("lifetimes that end during a stall expire a moment later, also if stalls repeat") {
+  holdfast::serving::expiry_horizon horizon;
+  const fair_queue::time start{};
+  CHECK(horizon.advance(start + 500ms) == start + 500ms);
+  CHECK(horizon.advance(start + 5s) == start + 500ms);
+  CHECK(horizon.advance(start + 9s) == start + 5s);
+  CHECK(horizon.advance(start + 9249ms) == start + 5s);
+  CHECK(horizon.advance(start + 9250ms) == start + 9250ms);
 }
 
 TEST_CASE("limits waiting-work and waiting-work-in-all hold at their edge") {

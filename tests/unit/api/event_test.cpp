@@ -395,3 +395,21 @@ TEST_CASE("an event for many is made once and handed out in steps, each stream's
     CHECK(one->got[1]->find("second") != std::string::npos);
   }
 }
+
+TEST_CASE("a backlog of events, beyond its number and its memory, ends no stream and keeps its order") {
+  world w;
+  w.events.open(w.loop.get_executor());
+  std::vector<client> clients;
+  for (int i = 0; i < 100; ++i) {
+    clients.emplace_back(w).session->handle(i == 0 ? "register news.*.*" : "register news.*.0", now);
+    clients.back().next();
+  }
+  const auto count = 2 * msg::limit("events-waiting");
+  for (std::size_t n = 0; n < count; ++n)
+    w.events.publish({now, "news", "comes", std::to_string(n), "x", '"' + std::string(2500, 'x') + '"'});
+  CHECK(clients[0].socket->sent.size() > 1);
+  CHECK(clients[0].socket->sent.size() < count);
+  w.run();
+  for (std::size_t n = 0; n < count; ++n)
+    REQUIRE(clients[0].next() == "news.comes." + std::to_string(n));
+}

@@ -1,5 +1,6 @@
 // docs/reference/limits.md lists every bound as it is, so that nobody has to read a header to know what a node bears.
 #include "util/limits.hpp"
+#include "util/memory_budgets.hpp"
 
 #include <doctest/doctest.h>
 
@@ -35,7 +36,7 @@ TEST_CASE("docs/reference/limits.md and the table of limits say the same") {
   std::set<std::string> lines;
   for (std::string line; std::getline(page, line);)
     if (line.starts_with("| `"))
-      lines.insert(line.substr(0, line.rfind(" | "))); // without the last column, which is prose
+      lines.insert(line.substr(0, line.find(" | ", line.find(" | ") + 1))); // the other columns are prose
   for (const auto& row : limit_table) {
     INFO("docs/reference/limits.md lacks the line " << line_of(row));
     CHECK(lines.erase(line_of(row)) == 1);
@@ -44,4 +45,17 @@ TEST_CASE("docs/reference/limits.md and the table of limits say the same") {
     INFO("docs/reference/limits.md has a line that util/limits.hpp has not: " << left);
     CHECK(false);
   }
+}
+
+TEST_CASE("the budgets take a quarter of a small member's memory, and have the table's values on a large one") {
+  for (std::uint64_t memory = std::uint64_t{512} << 20; memory <= std::uint64_t{64} << 30; memory *= 2) {
+    const auto of = budgets_for(memory);
+    CHECK(3 * of.unread_answers.all + of.large_bodies.all + 2 * of.etcd_buffers.all + of.unread_events +
+              of.change_backlog + of.filter_indexes + 2 * of.download_buffers + of.boot_cache <=
+          memory / 4);
+  }
+  const auto large = budgets_for(std::uint64_t{16} << 30);
+  CHECK(large.unread_answers.all == limit("unread-answers"));
+  CHECK(large.large_bodies.each == limit("large-bodies-user"));
+  CHECK(budgets_for(std::uint64_t{4} << 30).etcd_response == 128U << 20);
 }

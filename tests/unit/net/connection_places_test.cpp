@@ -14,6 +14,8 @@ namespace {
 struct fake_connection final : connection_places::place {
   using place::place;
   void give_way() override { gone = true; }
+  [[nodiscard]] bool is_newcomer() const override { return newcomer; }
+  bool newcomer = false;
   bool gone = false;
 };
 
@@ -65,6 +67,31 @@ TEST_CASE("many addresses with a connection each: the one that came first gives 
   CHECK_FALSE(honest.gone);
   net.enter("2001:db8:8::");
   CHECK(honest.gone);
+}
+
+TEST_CASE("a burst from one address loses only connections that stay idle") {
+  crowd net{connection_places({.strangers = 20, .strangers_an_address = 4, .clients = 10}), {}};
+  for (int i = 0; i < 6; ++i)
+    net.places.busy(net.enter("balancer"));
+  for (int i = 0; i < 6; ++i)
+    net.enter("balancer").newcomer = true;
+  net.places.trim();
+  CHECK(net.places.strangers() == 12);
+  for (const auto& one : net.all)
+    one->newcomer = false;
+  net.places.trim();
+  CHECK(net.places.strangers() == 10);
+  CHECK((net.all[6]->gone && net.all[7]->gone));
+}
+
+TEST_CASE("busy connections within the guaranteed number are not closed for a newcomer") {
+  crowd net{connection_places({.clients = 2, .guaranteed = 2}), {}};
+  for (int i = 0; i < 2; ++i) {
+    CHECK(net.places.belongs_to(net.enter("a"), "a"));
+    net.places.busy(*net.all.back());
+  }
+  CHECK_FALSE(net.places.belongs_to(net.enter("b"), "b"));
+  CHECK_FALSE(net.all[0]->gone);
 }
 
 TEST_CASE("agents behind one address are counted by user once they have said who they are") {

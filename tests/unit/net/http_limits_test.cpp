@@ -62,6 +62,7 @@ TEST_CASE("a body that stops, and one that comes a byte now and then, are cut") 
 TEST_CASE("half-open TLS: silent handshakes are limited in time and in number") {
   http_limits limits;
   limits.handshake_time = 1h;
+  limits.newcomer_time = 0ms;
   limits.places.strangers_an_address = 4;
   server_fixture fixture(echo, limits);
   std::vector<std::unique_ptr<raw_client>> silent;

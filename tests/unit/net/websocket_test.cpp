@@ -205,6 +205,7 @@ TEST_CASE("a websocket message above the limit ends the socket") {
 TEST_CASE("a websocket client that does not read fills a bounded queue and is let go") {
   http_limits limits;
   limits.websocket_queue = 1'000'000;
+  limits.websocket_stall = 0ms;
   limits.linger_time = 200ms;
   server_fixture fixture(serve_socket, limits);
   http_client client(fixture.io.get_executor());
@@ -216,6 +217,23 @@ TEST_CASE("a websocket client that does not read fills a bounded queue and is le
     while (fixture.server->stats().websockets != 0) {
       tick.expires_after(5ms);
       co_await tick.async_wait(asio::use_awaitable);
+    }
+  });
+}
+
+TEST_CASE("a websocket client that reads gets a burst that is larger than its queue") {
+  http_limits limits;
+  limits.websocket_queue = 1'000'000;
+  server_fixture fixture(serve_socket, limits);
+  http_client client(fixture.io.get_executor());
+  within(fixture.io, [&]() -> asio::awaitable<void> {
+    auto opened = co_await client.connect_websocket(url_of(fixture, "/ws"), {}, timing::deadline);
+    REQUIRE(opened.socket);
+    opened.socket->send("fill");
+    opened.socket->send("last");
+    for (int i = 0; i < 100; ++i) {
+      const auto text = co_await opened.socket->receive();
+      REQUIRE(text.value_or("").size() == 100'000);
     }
   });
 }
