@@ -2,6 +2,7 @@
 
 #include "actors/runtime/clock.hpp"
 #include "actors/transfer/blobs/blob_area.hpp"
+#include "messages/log_repack.hpp"
 #include "util/wall_clock.hpp"
 
 #include <algorithm>
@@ -136,7 +137,7 @@ msg::file_refusal upload_book::wrong_offset(const upload& one) {
 awaitable<msg::file_refusal> upload_book::begin_part(upload_ptr one) {
   const auto& wish = one->wish;
   const auto needed = wish.length ? *wish.length - std::min(*wish.length, wish.offset) : unknown_length;
-  if (!fits_majority(needed))
+  if (!fits_majority(needed) && !msg::is_repack(wish.prefix, wish.key))
     co_return no_room(needed);
   struct begun {
     msg::file_refusal why;
