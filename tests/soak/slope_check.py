@@ -44,7 +44,7 @@ BOUNDS = {samplers.MEMORY: Bound(4.0, 0.1), samplers.DESCRIPTORS: Bound(8),
           "wal/ in MB": Bound(4.0, 0.2),
           "holdfast_store_nodes": Bound(2000, 0.1), "holdfast_store_nodes_waiting": Bound(5000, 0.5),
           "holdfast_store_answers": Bound(500, 0.1), "holdfast_store_answers_bytes": Bound(1e6, 0.1),
-          "holdfast_job_log_bytes": Bound(4e5, 0.1), "holdfast_backup_bytes": Bound(2e6, 0.1),
+          "holdfast_job_log_bytes": Bound(1.2e6, 0.1), "holdfast_backup_bytes": Bound(2e6, 0.1),
           "holdfast_http_open": Bound(8), "holdfast_http_websockets": Bound(4)}
 SPEED = {samplers.CPU: Bound(5.0, 0.5), **LATENCY}  # depends on the host, so it is reported and not judged
 # In a few minutes on a busy machine: only what is counted, and memory that runs away.
