@@ -322,7 +322,12 @@ void log_writer_impl::schedule_hint() {
 
 void log_writer_impl::hint_due() {
   hint_pending_ = false;
-  if (std::exchange(postpones_hint_, false))
+  const auto has_cut = [](const msg::persist_ptr& request) {
+    return std::ranges::count(request->entries, static_cast<std::uint8_t>(msg::entry_kind::compact), &raft::entry::kind) > 0;
+  };
+  const bool compacts = !dead_ && !full_since_ && !base_retry_pending_ && !waiting_.empty() &&
+                        (std::ranges::any_of(waiting_, has_cut) || !disk_->log().pending_cuts().empty());
+  if (std::exchange(postpones_hint_, false) || (compacts && 4 * last_sync_ > hint_delay))
     return schedule_hint();
   save_hint();
 }
