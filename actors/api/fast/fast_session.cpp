@@ -1,11 +1,21 @@
 #include "actors/api/fast/fast_session.hpp"
 
+#include "actors/api/fast/loop_turns.hpp"
 #include "actors/runtime/clock.hpp"
 
 #include <cassert>
 #include <utility>
 
 namespace holdfast::api {
+
+namespace {
+
+loop_turns& turns_of_this_thread() {
+  thread_local loop_turns turns;
+  return turns;
+}
+
+} // namespace
 
 fast_path::session::session(fast_path& of, std::shared_ptr<void> owner, std::size_t loop,
                             std::string_view authorization, api_auth::entry admitted)
@@ -31,6 +41,8 @@ bool fast_path::session::admits(const net::http_head& head) const {
 boost::asio::awaitable<std::optional<net::http_response>>
 fast_path::session::answer(const std::shared_ptr<net::http_exchange>& exchange, std::string_view body) {
   const auto arrived = runtime::clock::now();
+  if (!turns_of_this_thread().try_begin(admitted_.who->name(), arrived, executor_))
+    co_await turns_of_this_thread().wait(admitted_.who->name(), executor_);
   const auto& head = exchange->head();
   request_context ctx(shared_, exchange);
   ctx.who = admitted_.who;

@@ -1,4 +1,5 @@
 // No request holds the event loop: what is long goes to workers, fairly shared, and ends with its budget.
+#include "actors/api/fast/loop_turns.hpp"
 #include "actors/serving/expiry_horizon.hpp"
 #include "actors/serving/fair_queue.hpp"
 #include "actors/serving/round_robin.hpp"
@@ -8,6 +9,8 @@
 #include "util/limits.hpp"
 #include "util/work_meter.hpp"
 
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/detached.hpp>
 #include <doctest/doctest.h>
 
 #include <numeric>
@@ -422,4 +425,20 @@ TEST_CASE("limits patch-steps, pattern-filters, records and changes-a-write hold
   constexpr auto fitting = msg::limit("changes-a-write") - 1;
   CHECK(names(fitting + 1) == 413);
   CHECK(names(fitting) == 201);
+}
+
+TEST_CASE("a quiet user's request passes a flood on the loop, and a user who is alone never waits") {
+  boost::asio::io_context io;
+  const boost::asio::any_io_executor loop = io.get_executor();
+  loop_turns turns;
+  std::string order;
+  const auto request = [&](std::string user) -> boost::asio::awaitable<void> {
+    if (!turns.try_begin(user, holdfast::runtime::clock::now(), loop))
+      co_await turns.wait(user, loop);
+    order += user;
+  };
+  for (const char user : std::string(10, 'f') + "q" + std::string(100, 'f') + "q")
+    boost::asio::co_spawn(io, request(std::string(1, user)), boost::asio::detached);
+  io.run();
+  CHECK(order == std::string(10, 'f') + "qffffq" + std::string(96, 'f'));
 }
