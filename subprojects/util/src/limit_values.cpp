@@ -33,7 +33,7 @@ memory_budgets budgets_for(std::uint64_t memory) {
   return {.unread_answers = shared(limit("unread-answers-user"), limit("unread-answers")),
           .large_bodies = shared(limit("large-bodies-user"), limit("large-bodies")),
           .etcd_buffers = shared(128 * mib, 512 * mib),
-          .etcd_response = std::min<std::size_t>(scaled(512 * mib, 16 * mib), 128 * mib),
+          .etcd_response = (std::clamp<std::uint64_t>(memory, 512 * mib, 960 * mib) - 448 * mib) / 4,
           .etcd_uncounted = scaled(32 * kib, 4 * kib),
           .unread_events = scaled(limit("unread-events"), 8 * mib),
           .change_backlog = scaled(16 * mib, 8 * mib),

@@ -57,5 +57,5 @@ TEST_CASE("the budgets take a quarter of a small member's memory, and have the t
   const auto large = budgets_for(std::uint64_t{16} << 30);
   CHECK(large.unread_answers.all == limit("unread-answers"));
   CHECK(large.large_bodies.each == limit("large-bodies-user"));
-  CHECK(budgets_for(std::uint64_t{4} << 30).etcd_response == 128U << 20);
+  CHECK(budgets_for(std::uint64_t{1} << 30).etcd_response == 128U << 20);
 }
