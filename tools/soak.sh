@@ -28,6 +28,8 @@ operators       30  200 sequences of backups, restores, promotions and other ope
 services        40  306 faults around a fenced service, and the examples under systemd
 patroni         6   Patroni and PostgreSQL through failures of members and of the primary
 exhaustion      15  members with 512 MiB of memory and 1 GiB of disk take 20 GiB, fill up, restart and are emptied
+job-history     15  400,000 jobs with 3 KB logs and default settings
+liveness        20  500 simulated runs in which a healed majority must serve
 partial         45  every actor and resource fails on one, two and all members
 netboot         15  BIOS and UEFI guests boot the Debian installer before and after a failover
 presets         10  the simulator, and every fault around the virtual IP, with the lan and wan timings
@@ -183,6 +185,8 @@ run_part() {
       step python3 tests/package/services.py "$build" ;;
     patroni) step python3 tests/clients/patroni.py "$daemon" "$cli" ;;
     exhaustion) step python3 tests/soak/exhaustion.py "$daemon" "$cli" ;;
+    job-history) integration api/job_history.py "$cli" ;;
+    liveness) step "$chaos" run --simulate --seed "$((seed * 1000))" --seeds 500 tests/chaos/simulated/liveness.chaos ;;
     partial) step python3 tests/chaos/partial_failures.py "$daemon" "$cli" "$build/tests/chaos/sync_delay.so" --jobs 3 ;;
     presets)
       for preset in lan wan; do
