@@ -6,10 +6,15 @@ namespace holdfast::replay {
 
 namespace {
 
-/// A snapshot that does not fit blocks all later ones, which would be smaller after deletions.
-bool next_snapshot_fits(const log_facts& facts) {
-  const auto needed = facts.last_snapshot_bytes + facts.written_bytes() + facts.next_snapshot_bytes;
-  return needed <= facts.room.binding.disk;
+/// Beside `held` bytes and a new log file. The log writer has a reserve for a very small snapshot.
+bool snapshot_fits(const log_facts& facts, std::uint64_t held, std::uint64_t snapshot) {
+  return snapshot <= space::mib || held + snapshot + 2 * space::mib <= facts.room.binding.disk;
+}
+
+/// The pending snapshot has no room, but enough has been deleted for a new one.
+bool replaces_pending_snapshot(const log_facts& facts) {
+  return !snapshot_fits(facts, facts.wal_bytes, facts.pending_snapshot_bytes) &&
+         snapshot_fits(facts, facts.wal_bytes, facts.next_snapshot_bytes);
 }
 
 /// Two cuts in a row leave two current snapshots and nothing else, so this cannot stay true.
@@ -32,7 +37,9 @@ std::uint64_t log_facts::allowance() const {
 }
 
 compaction_decision decide_compaction(const log_facts& facts, const compaction_limits& limits) {
-  if (facts.cut_pending || !next_snapshot_fits(facts))
+  if (facts.cut_pending)
+    return replaces_pending_snapshot(facts) ? compaction_decision::cut_for_space : compaction_decision::wait;
+  if (!snapshot_fits(facts, facts.last_snapshot_bytes + facts.written_bytes(), facts.next_snapshot_bytes))
     return compaction_decision::wait;
   if (is_short_of_space(facts))
     return compaction_decision::cut_for_space;

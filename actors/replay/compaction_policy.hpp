@@ -36,6 +36,7 @@ struct log_facts {
   std::uint64_t wal_bytes = 0;           ///< of both generations
   space::plan room{};
   bool idle = false; ///< hardly anything was written for some seconds
+  std::uint64_t pending_snapshot_bytes = 0; ///< next_snapshot_bytes at the pending cut; 0 until that is applied
 
   [[nodiscard]] std::uint64_t written_bytes() const { return log_bytes - rebuilt_bytes; }
   /// Of written_bytes().

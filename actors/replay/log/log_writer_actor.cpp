@@ -192,7 +192,7 @@ void log_writer_impl::watch_space() {
 void log_writer_impl::check_space() {
   auto shortage = short_of_space();
   if (!shortage.empty()) {
-    make_room(2 * config_.free_floor, !awaited_.empty());
+    make_room(2 * config_.free_floor);
     shortage = short_of_space();
   }
   if (shortage.empty() == low_space_.empty())
@@ -279,7 +279,7 @@ std::string log_writer_impl::short_of_space() {
 }
 
 void log_writer_impl::met_full_disk(const std::string& what) {
-  make_room(2 * config_.free_floor, true);
+  make_room(2 * config_.free_floor);
   const auto now = clock().now();
   if (!full_since_) {
     full_since_ = now;

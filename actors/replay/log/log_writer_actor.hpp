@@ -6,7 +6,7 @@
 // told and stops accepting until there is room again.
 //
 // A worker writes the bases, one at a time and in the order of their cuts. A base that meets a full disk is
-// tried again until it stands, or until a received snapshot makes it needless.
+// tried again until it stands, or until a later or received one makes it needless.
 #pragma once
 
 #include "actors/replay/log/log_disk.hpp"
@@ -109,9 +109,7 @@ private:
   struct awaited_base {
     std::uint64_t index = 0;
     msg::frame_ptr encoded_config;
-    /// Keeps old versions of changed objects in memory until the base is written. While the disk stays full,
-    /// memory grows with every cut in the queue. That is accepted: there is no other copy of the state at
-    /// that index, and a leader that waits for a base proposes no further cut.
+    /// Keeps old versions of changed objects in memory until the base is written.
     snapshot_ptr state;
     std::uint64_t room_wanted = 0; ///< free bytes without which it is not tried again
     bool failure_told = false;
@@ -133,7 +131,7 @@ private:
   void throw_away(std::unique_ptr<wal::base_writer> writer);
   void base_written(snapshot_job& job);
   void reclaim();
-  void make_room(std::uint64_t wanted, bool drop_previous);
+  void make_room(std::uint64_t wanted);
   void measure_disk() const;
   void read_log(const raft::log_read& wanted);
   void send_chunk(const raft::snapshot_meta& meta, std::uint64_t offset, std::uint64_t length,

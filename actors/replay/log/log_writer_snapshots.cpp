@@ -26,13 +26,15 @@ void log_writer_impl::await_base(std::uint64_t index, const msg::frame_ptr& enco
   begin_next_base();
 }
 
-// Bases are written one at a time and in the order of their cuts, because the log takes them in that order
-// alone. So a base that waits for room holds up those behind it.
+// Bases are written one at a time and in the order of their cuts, so that the members' files stay equal. A base
+// that met a full disk gives way to a later one, which deletions may have made smaller.
 void log_writer_impl::begin_next_base() {
   // A member that catches up applies what the leader says is committed, also what still waits for this disk:
   // then there is no cut yet. flush() comes back here.
   if (dead_ || base_running_ || !waiting_.empty())
     return;
+  if (config_.tracker && awaited_.size() > 1 && awaited_.front().failure_told)
+    awaited_.erase(awaited_.begin(), awaited_.end() - 1);
   std::optional<wal::cut_point> cut;
   while (!awaited_.empty() && !cut) {
     cut = disk_->open_cut({awaited_.front().index});
@@ -42,7 +44,13 @@ void log_writer_impl::begin_next_base() {
   if (!cut)
     return;
   const auto& next = awaited_.front();
-  make_room(space::footprint_of(next.state->state(), 0).snapshot + config_.free_floor, true);
+  if (config_.tracker) {
+    const auto size = space::footprint_of(next.state->state(), 0).snapshot;
+    make_room(size + config_.free_floor);
+    while (size <= space::mib && config_.free_bytes() < size && config_.reserve->release()) {
+    }
+    awaited_.front().room_wanted = std::min(next.room_wanted, size);
+  }
   if (dead_)
     return;
   if (config_.free_bytes && config_.free_bytes() < next.room_wanted)
@@ -123,7 +131,7 @@ void log_writer_impl::base_written(snapshot_job& job) {
     awaited_.front().room_wanted = info.payload_bytes + config_.free_floor;
     return base_met_full_disk(job.outcome.failure().what);
   }
-  if (!good(disk_->log().commit_base(std::move(job.writer)), "installing a snapshot"))
+  if (!good(disk_->log().commit_any_base(std::move(job.writer)), "installing a snapshot"))
     return;
   awaited_.pop_front();
   if (!good(disk_->log().drop_old_generations(), "dropping old generations"))
@@ -159,8 +167,8 @@ void log_writer_impl::measure_disk() const {
     config_.tracker->measure_disk();
 }
 
-// The next snapshot drops the previous generation anyway, so the members' files become equal again.
-void log_writer_impl::make_room(std::uint64_t wanted, bool drop_previous) {
+// The members' files become equal again with the next snapshot, which drops the previous generation anyway.
+void log_writer_impl::make_room(std::uint64_t wanted) {
   while (config_.tracker && !dead_ && disk_ && config_.free_bytes() < wanted) {
     auto& log = disk_->log();
     const auto more = log.reclaim_step();
@@ -168,7 +176,8 @@ void log_writer_impl::make_room(std::uint64_t wanted, bool drop_previous) {
       return die(msg::exit_code::log_io, more.failure().what, "check the disk");
     if (*more)
       continue;
-    if (!drop_previous || log.oldest_generation() == log.base().gen ||
+    const bool worthwhile = config_.tracker->wal_bytes() > 8 * space::mib;
+    if (!worthwhile || log.oldest_generation() == log.base().gen ||
         !good(log.drop_previous_generation(), "dropping the previous generation"))
       return;
     msg::log_line("log_generation_released").with("generation", log.base().gen.value - 1).info();
@@ -208,7 +217,7 @@ void log_writer_impl::store_chunk(const msg::snapshot_bytes& chunk) {
     return;
   const wal::generation generation{chunk.meta.id.value};
   if (!receiver_ || receiver_->gen() != generation || receiver_->file_bytes() != chunk.meta.size.value) {
-    make_room(chunk.meta.size.value + config_.free_floor, true);
+    make_room(chunk.meta.size.value + config_.free_floor);
     auto receiver = disk_->log().begin_install(generation, chunk.meta.size.value);
     if (!receiver) {
       if (receiver.failure().kind == wal::error_kind::no_space)

@@ -266,6 +266,25 @@ TEST_CASE("WAL-05 bases are committed in order, and only of cuts that still stan
   CHECK(l.commit_base(std::move(*stale)).failure().kind == error_kind::invalid);
 }
 
+TEST_CASE("a base may skip a cut, and then stands alone") {
+  fake_file_system fs;
+  auto made = open_log(fs);
+  auto& l = *made.instance;
+  fill(l, 1, 10, 1, 5);
+  fill(l, 11, 20, 1, 15);
+  auto second = l.begin_base({2});
+  REQUIRE((*second)->finish().ok());
+  REQUIRE(l.commit_any_base(std::move(*second)).ok());
+  CHECK(l.pending_cuts().empty());
+  reclaim_all(l);
+  CHECK(*fs.list(wal_dir) == std::vector<std::string>{"base.2", "log.2"});
+  made.instance.reset();
+  const auto again = open_log(fs);
+  CHECK(again.report.damages.empty());
+  CHECK(again.instance->first_index().value == 16);
+  CHECK(again.instance->last_index().value == 20);
+}
+
 TEST_CASE("WAL-08 truncation is durable on return and reads end there") {
   fake_file_system fs;
   auto made = open_log(fs);

@@ -60,6 +60,24 @@ def test_log_that_fills_its_disk(place, _):
         equal(len(client.request("GET", "/api/v3/kv/k0")[2]), MIB)
 
 
+def test_snapshot_without_room(place, _):
+    node = place.node(extra=["--log-limit", "11MiB"])
+    with mounted(node.root, "size=200m"):
+        rewrite(node.start(), 12, keys=12)
+        wait_for((node.wal / "base.1").exists, 10, "the snapshot")
+        node.kill()
+        (node.wal / "base.1").unlink()  # as if the node had stopped before it was complete
+        filler = fill(node.root)
+        os.truncate(filler, filler.stat().st_size - 8 * MIB)
+        client = node.start().client()
+        wait_for(lambda: "snapshot_failed" in node.log_text(), 10, "the snapshot to fail")
+        for number in range(1, 12):
+            client.call("DELETE", f"kv/k{number}")
+        wait_for(lambda: not (node.wal / "log.0").exists(), 20, "a smaller snapshot to replace the log")
+        node.kill()
+        equal([one["Key"] for one in node.start().client().call("GET", "kv")["Keys"]], ["k0"])
+
+
 def test_files_leave_room(place, _):
     node = place.node()
     with mounted(node.root, "size=240m"):
@@ -142,4 +160,5 @@ def test_small_standby(place, _):
 if __name__ == "__main__":
     isolate_mounts()
     run_apart((test_log_on_small_disks, test_log_that_fills_its_disk, test_files_leave_room, test_full_memory, test_etcd_history,
-               test_share_of_a_machine, test_small_minority, test_small_standby), *sys.argv[1:3], chosen=sys.argv[3:])
+               test_share_of_a_machine, test_small_minority, test_small_standby, test_snapshot_without_room),
+              *sys.argv[1:3], chosen=sys.argv[3:])

@@ -235,6 +235,8 @@ public:
   /// Puts a finished writer's file in place: rename, directory sync. base() is then at least this one.
   /// Generations before the previous one become droppable.
   status commit_base(std::unique_ptr<base_writer> writer);
+  /// The same for any pending cut. If it skips cuts whose bases were never written, all generations before it are dropped.
+  status commit_any_base(std::unique_ptr<base_writer> writer);
   /// A reader of base.<gen>, for loading and for sending.
   result<base_reader> open_base(generation gen) const;
   /// Starts or resumes receiving base.<gen> of `file_bytes`; another generation's partial file is removed.
