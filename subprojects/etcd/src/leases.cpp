@@ -35,7 +35,8 @@ std::int64_t grant_lease(keyspace& keys, std::int64_t id, std::int64_t ttl_s, st
     throw status(errors::lease_exists);
   if (keys.deletions_only)
     throw status(errors::disk_full);
-  if (keys.head.live_bytes >= keys.room.leased)
+  constexpr std::uint64_t guaranteed_leases = 1000;
+  if (keys.head.live_bytes >= keys.room.leased && keys.head.leases >= guaranteed_leases)
     throw status(errors::no_space);
   if (keys.head.leases >= most)
     throw status(code::resource_exhausted, "there are 100,000 leases: revoke some, or let them expire");

@@ -40,7 +40,11 @@ void detach_key(keyspace& keys, std::int64_t id, std::string_view name) {
 void require_space(const keyspace& keys, std::uint64_t removed, std::uint64_t added, bool leased) {
   const auto& head = keys.head;
   const bool keeps_alive = (leased || removed > 0) && added <= removed + 4 * limits::kib;
-  const auto limit = std::min(head.quota, keeps_alive ? keys.room.leased : keys.room.live);
+  constexpr std::size_t guaranteed_locks = 1000;
+  auto limit = std::min(head.quota, keeps_alive ? keys.room.leased : keys.room.live);
+  if (leased && added <= 4 * limits::kib &&
+      keys.view().count(table_prefixes[static_cast<std::size_t>(table::lease_keys)]) < guaranteed_locks)
+    limit = head.quota;
   const bool keys_exceed = added > removed && head.live_bytes - removed + added > limit;
   const bool compaction_lags = added > 0 && head.bytes > 2 * head.quota + 16 * limits::mib;
   if (keys_exceed || compaction_lags)

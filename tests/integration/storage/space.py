@@ -98,13 +98,14 @@ def test_full_memory(place, holdfast):
     equal(metric(node, "holdfast_data_limit_bytes"), 16 * MIB)
     equal(put_key(client, "large", bytes(20_000)), 507)
     equal(refusal(etcd.put, b"large", bytes(20_000)).args, (8, "etcdserver: mvcc: database space exceeded"))
-    etcd.put(b"lock", b"me", lease=etcd.call("LeaseGrant", TTL=60).ID)
-    operator.ok(node, "lock", "nightly", "--", "true")
     node.kill()
     node.extra[-1] = "4MiB"  # the data now exceeds the budget
     client = node.start().client()
     client.call("PATCH", f"profiles/{names[0]}", replace("/Description", "y" * 500_000))
     client.call("POST", "users", {"Name": "second"})
+    etcd = Grpc.of(node)
+    etcd.put(b"lock", b"me", lease=etcd.call("LeaseGrant", TTL=60).ID)
+    operator.ok(node, "lock", "nightly", "--", "true")
     operator.backup(node)
     for name in names:
         client.call("DELETE", f"profiles/{name}")

@@ -88,6 +88,12 @@ std::string refusal_of(const msg::transaction& tx, const replay::store_state& st
   const auto effect = effect_of(tx, state);
   if (is_exempt(tx, effect))
     return {};
+  // Services need a new lock after a failover, even if an upgrade or a lower budget has left the data far over the limit.
+  constexpr std::size_t guaranteed_locks = 1000;
+  const auto* locks = state.find_prefix(msg::key_lifetimes_prefix);
+  if (effect.memory <= small_write && effect.creates && touches(tx, {msg::key_lifetimes_prefix}) &&
+      (locks == nullptr || locks->objects.size() < guaranteed_locks))
+    return {};
   const auto limit = data_limit(binding);
   const bool keeps_alive =
       effect.memory <= small_write && (!effect.creates || touches(tx, {msg::key_lifetimes_prefix}));
