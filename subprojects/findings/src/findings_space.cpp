@@ -60,7 +60,7 @@ finding shortage_of(const std::string& member, const space::report& use, bool on
 void examine_space(const std::vector<examined_member>& members, std::vector<finding>& out) {
   for (const auto& member : members) {
     const auto& use = member.health.space_use;
-    if (!member.error.empty() || !use || member.health.consensus.disk_full)
+    if (!member.error.empty() || !use || (member.health.consensus.disk_full && use->data < space::mib))
       continue;
     const bool low = use->stage == "warn" || use->stage == "refuse";
     const auto machines = std::ranges::find(use->consumers, std::string("machines"), &space::consumer::name);
