@@ -305,7 +305,7 @@ boost::asio::awaitable<msg::write_result> request_context::propose(msg::transact
 void request_context::take_result(msg::write_result& result) {
   if (result.no_space)
     throw api_error({"", "", head().method_name, {"The write was refused: " + result.reason},
-                     http_status::insufficient_storage});
+                     http_status::insufficient_storage, false, {}, "no-space"});
   switch (result.status) {
   case msg::write_status::not_done:
   case msg::write_status::overloaded: {

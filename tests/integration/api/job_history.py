@@ -178,6 +178,17 @@ def test_failover_and_backup(place, cli):
     check_logs(backup.restore("latest"), agents.jobs[::5])
 
 
+def test_small_budget(place, _):
+    """The logs that await their move reach the limit on stored data."""
+    node = place.node(extra=["--memory-budget", "4MiB"]).start()
+    agents = Agents(node)
+    agents.together(node, [agents.provision(1)])
+    client = node.client()
+    for job in agents.jobs:
+        client.call("PUT", f"jobs/{job}/log", text_of(job, 900_000)[LOG_BYTES:], {"Content-Type": "application/octet-stream"})
+    check_logs(node, agents.jobs, 900_000)
+
+
 def test_pair(place, cli):
     first, second = pair(place)
     agents = Agents(first)
@@ -238,7 +249,7 @@ if __name__ == "__main__":
     parser.add_argument("--jobs", type=int, default=sized(2000, 400_000))
     OPTIONS = parser.parse_intermixed_args()
     for test in select_tests([test_many_jobs, test_running_jobs, test_failover_and_backup, test_pair, test_purge_without_space,
-                              *sized([], [test_full_room_of_last_release])], OPTIONS.tests):
+                              test_small_budget, *sized([], [test_full_room_of_last_release])], OPTIONS.tests):
         with Workplace(OPTIONS.daemon) as workplace:
             test(workplace, Cli(OPTIONS.cli, workplace.path / "home"))
         print(f"{test.__name__} passed", flush=True)

@@ -108,6 +108,22 @@ awaitable<bool> wait_for_log_room(request_context& ctx, const std::string& key, 
   co_return false;
 }
 
+/// Near the limit on stored data, the logs that are about to move to disk may be all that is in the way.
+awaitable<http_response> run_append(request_context& ctx, const planner& plan) {
+  const auto until = runtime::clock::now() + std::chrono::seconds(10);
+  for (runtime::timer alarm(ctx.exchange->executor());;) {
+    try {
+      auto response = co_await run_write(ctx, plan);
+      co_return response;
+    } catch (const api_error& refused) {
+      if (refused.body().cause != "no-space" || runtime::clock::now() >= until)
+        throw;
+    }
+    alarm.expires_after(std::chrono::milliseconds(250));
+    co_await alarm.async_wait(boost::asio::use_awaitable);
+  }
+}
+
 /// Sends the headers of a 202 at once and completes its body when the write has committed. If the write fails, or this
 /// host is lost meanwhile, the body stays incomplete, which is the only failure that the agent retries.
 awaitable<http_response> write_behind_headers(request_context& ctx, planner plan) {
@@ -116,7 +132,7 @@ awaitable<http_response> write_behind_headers(request_context& ctx, planner plan
     if (++pieces != 2)
       co_return std::string(pieces == 1 ? "{" : "");
     try {
-      co_await run_write(ctx, std::move(plan));
+      co_await run_append(ctx, plan);
     } catch (const api_error&) {
       throw net::request_cancelled{};
     } catch (const std::exception& failure) {
@@ -154,7 +170,7 @@ awaitable<http_response> put_log(request_context& ctx) {
     auto sent = co_await write_behind_headers(ctx, std::move(plan));
     co_return sent;
   }
-  auto answer = co_await run_write(ctx, std::move(plan));
+  auto answer = co_await run_append(ctx, plan);
   co_return answer;
 }
 
