@@ -29,13 +29,13 @@ bool reported_itself(const examined_member& member) {
 
 finding skew_finding(const examined_member& member, std::int64_t ahead_ms, const char* reference) {
   const std::chrono::milliseconds ahead{ahead_ms};
-  if (!msg::exceeds_clock_limit(ahead))
-    return {"clock-skew", severity::warning, member.id,
-            fmt::format("its clock is {:.1f} s {} {}", static_cast<double>(std::abs(ahead_ms)) / 1000,
-                        ahead_ms > 0 ? "ahead of" : "behind", reference),
-            clock_remedy};
-  return {"clock-skew", severity::error, member.id,
-          fmt::format("{} {}{}", msg::describe_clock(ahead), reference,
+  const auto offset =
+      std::chrono::abs(ahead) >= std::chrono::hours(1)
+          ? msg::describe_clock(ahead)
+          : fmt::format("its clock is {:.1f} s {}", static_cast<double>(std::abs(ahead_ms)) / 1000,
+                        ahead_ms > 0 ? "ahead of" : "behind");
+  return {"clock-skew", msg::exceeds_clock_limit(ahead) ? severity::error : severity::warning, member.id,
+          fmt::format("{} {}{}", offset, reference,
                       has_clock_fault(member)
                           ? ", so it misjudges when tokens expire and avoids the active role"
                           : ""),
