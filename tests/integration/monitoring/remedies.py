@@ -352,6 +352,13 @@ def test_services(place, operator):
     operator.sees_end(other, "service-missing")
 
 
+def test_space(place, operator):
+    node = place.node(extra=["--memory-budget", "1MiB", "--drp-id", "small"]).start()
+    node.client().call("PUT", "kv/large", bytes(650_000), OCTETS)
+    operator.run(node, *operator.sees(node, "space-low", "small"), KEY="large")
+    operator.sees_end(node, "space-low")
+
+
 def run_alone(test):
     """False: it failed. The others go on."""
     try:
@@ -372,7 +379,7 @@ if __name__ == "__main__":
         LAST_RELEASE = None
     chosen = sys.argv[4:]
     tests = [test for test in (test_members_lost, test_removed, test_key_and_files, test_one_node, test_job_logs, test_upgrade_forgotten,
-                               test_upgrade_waits, test_pair, test_services) if not chosen or test.__name__ in chosen]
+                               test_upgrade_waits, test_pair, test_services, test_space) if not chosen or test.__name__ in chosen]
     with concurrent.futures.ThreadPoolExecutor(sized(3, len(tests))) as pool:  # they mostly wait
         failed = [test.__name__ for test, passed in zip(tests, pool.map(run_alone, tests)) if not passed]
     expect(not failed, f"failed: {failed}")

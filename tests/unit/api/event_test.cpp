@@ -405,6 +405,7 @@ TEST_CASE("a backlog of events, beyond its number and its memory, ends no stream
     clients.back().next();
   }
   const auto count = 2 * msg::limit("events-waiting");
+  clients[0].socket->room = count;
   for (std::size_t n = 0; n < count; ++n)
     w.events.publish({now, "news", "comes", std::to_string(n), "x", '"' + std::string(2500, 'x') + '"'});
   CHECK(clients[0].socket->sent.size() > 1);

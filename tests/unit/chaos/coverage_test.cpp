@@ -19,7 +19,7 @@ TEST_CASE("only the unfenced interval of a pair is exempt from the checks") {
   add(op_kind::put, 3, 110);
   add(op_kind::get, 1, 120);
   add(op_kind::get, 1, 210); // the fork has lost 2 and 3
-  run.terms = {{1, 1, 1}, {105, 2, 2}, {150, 1, 2}, {160, 2, 3}};
+  run.terms = {{1, 1, 1}, {105, 2, 2}, {150, 3, 2}, {160, 2, 3}};
   run.acknowledged = {{170, 171, 2}, {180, 181, 1}, {210, 211, 2}};
   for (const auto* name : {"linearizable", "one-writer", "one-leader"}) {
     run.unfenced.clear();
