@@ -28,6 +28,7 @@ constexpr std::size_t probe_file_bytes = 66'000;
 /// The whole response to a GET in plain HTTP, or the error.
 asio::awaitable<std::string> get_plain(place_of_api from, std::string path) {
   using asio::ip::tcp;
+  // NOLINTNEXTLINE(clang-analyzer-core.CallAndMessage): the analyzer does not model coroutine promises
   const auto executor = co_await asio::this_coro::executor;
   const auto socket = std::make_shared<tcp::socket>(executor);
   asio::steady_timer limit(executor, probe_limit);
