@@ -260,6 +260,11 @@ boost::asio::awaitable<identity_ptr> api_auth::basic(const net::http_head& head,
   const login_source from{std::string(client_of(head)), given.user};
   const bool good = co_await check_password(given, hash.empty() ? decoy_hash_ : hash, from);
   if (!good || !user || hash.empty()) {
+    // Root's CLI tries the default password before its own token, and proves that it has that token.
+    if (given.user == default_user && given.password == default_password &&
+        owner_identity(head, owner_token(), shared_.instance) &&
+        net::same_secret(head.header("x-holdfast-owner-digest"), net::sha256_hex(owner_token())))
+      throw api_error(access_denied());
     ++counters_.refused;
     co_await gate_.failed(from);
     throw api_error(access_denied());

@@ -1,5 +1,6 @@
 #include "tools/holdfast/client/session.hpp"
 
+#include "crypto/digest.hpp"
 #include "crypto/random.hpp"
 #include "tools/holdfast/client/json_access.hpp"
 #include "util/base64.hpp"
@@ -192,6 +193,9 @@ void session::fetch_token() {
     request ask;
     ask.path = "users/" + settings_.username + "/token";
     ask.parameters = {{"ttl", session_ttl}};
+    // Keeps this guess out of the log. Not the token itself: the server's certificate has not been seen yet.
+    if (!settings_.password_given && !local_.owner_token.empty())
+      ask.headers.emplace_back("X-Holdfast-Owner-Digest", net::sha256_hex(local_.owner_token));
     decorate(ask);
     ask.limit = settings_.looks ? log_in_limit : 0s;
     return reach(ask, [&](const std::string& address) { return how_->perform(address, ask); });
