@@ -3,6 +3,7 @@
 #include "actors/cluster/upkeep/change_fate.hpp"
 #include "actors/runtime/clock.hpp"
 #include "util/log_line.hpp"
+#include "util/log_names.hpp"
 #include "util/wall_clock.hpp"
 
 #include <boost/asio/use_awaitable.hpp>
@@ -38,6 +39,11 @@ awaitable<msg::view_ptr> own_node::view(msg::consistency how, std::chrono::milli
   if (!read || !read.value->view || restarts != restarts_) // it may be of the former cluster
     co_return nullptr;
   known_.set_records(msg::read_cluster_facts(*read.value->view));
+  for (const auto& [id, record] : known_.records().members) {
+    const auto& name = record.name.empty() ? record.drp_id : record.name;
+    msg::note_node_name(id, name);
+    msg::note_node_name(record.raft_id, name);
+  }
   co_return read.value->view;
 }
 

@@ -34,19 +34,26 @@ msg::finding_change change_of(const findings::told_finding& told) {
 }
 
 void note_in_journal(const findings::told_finding& told) {
-  if (told.found.how == findings::severity::note)
-    return;
   const bool began = told.ended_ms == 0;
   const auto about = told.member_name.empty() ? std::string() : " on " + told.member_name;
   // The journals of all members are shown together, also while the others do have a quorum.
   const auto what =
       told.found.rule->id == "no-quorum" ? "this member does not reach a majority" : told.found.what;
-  msg::log_line(began ? "finding_began" : "finding_ended")
-      .with("rule", told.found.rule->id)
-      .with("member", told.member_name)
-      .journal("finding " + std::string(told.found.rule->id) +
-               (began ? " began" + about + ": " + what : " ended" + about))
-      .info();
+  msg::log_line line(began ? "finding_began" : "finding_ended");
+  line.with("rule", told.found.rule->id).with("member", told.member_name);
+  line.with("severity", to_string(told.found.how)).with("text", what);
+  if (began && !told.found.remedy.empty())
+    line.with("advice", told.found.remedy);
+  if (told.found.how == findings::severity::note)
+    return line.info();
+  line.journal("finding " + std::string(told.found.rule->id) +
+               (began ? " began" + about + ": " + what : " ended" + about));
+  if (!began)
+    line.info();
+  else if (told.found.how == findings::severity::error)
+    line.error();
+  else
+    line.warn();
 }
 
 } // namespace

@@ -4,6 +4,7 @@
 #include "actors/standby/roles/role_state.hpp"
 #include "store/cluster_records.hpp"
 #include "util/log_line.hpp"
+#include "util/log_names.hpp"
 #include "util/wall_clock.hpp"
 
 #include <boost/asio/use_awaitable.hpp>
@@ -102,6 +103,8 @@ awaitable<void> role_keeper::read_records() {
       others.emplace(std::move(node), std::move(*record));
     return true;
   });
+  for (const auto& [node, record] : others)
+    msg::note_node_name(node, record.name);
   // A diverged node may have had to drop its whole log. It must still know where to get the new one.
   if (!others.empty() || facts_.role.complete || !facts_.paired)
     held->nodes->set(std::move(others));

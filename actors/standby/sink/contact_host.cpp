@@ -13,6 +13,7 @@
 #include "util/ip_text.hpp"
 #include "util/json_text.hpp"
 #include "util/log_line.hpp"
+#include "util/log_names.hpp"
 #include "util/wall_clock.hpp"
 
 #include <algorithm>
@@ -211,6 +212,7 @@ awaitable<msg::standby_answer> contact_host::take_in(std::string node,
   if (!written || written.value->status != msg::write_status::applied)
     co_return refused(outcome::unavailable, "The record of the other node could not be written: " +
                                                 (written ? written.value->reason : written.error));
+  msg::note_node_name(node, read->name);
   msg::log_line("standby_registered").with("node", node).with("name", read->name).info();
   const auto state = config_.ha_state();
   msg::ha_state given;

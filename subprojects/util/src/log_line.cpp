@@ -2,6 +2,7 @@
 
 #include "util/error_table.hpp"
 #include "util/journal_sink.hpp"
+#include "util/log_names.hpp"
 #include "util/logged_fields.hpp"
 #include "util/unicode.hpp"
 #include "util/utf8_repair.hpp"
@@ -45,8 +46,21 @@ persistent_error error_in(std::string_view line) {
           logged_value(line, "advice")};
 }
 
+/// The names come last, so that the other fields keep their places.
+std::string with_node_names(const std::string& line) {
+  if (node_names_in(line).empty())
+    return line;
+  log_line added("names");
+  const auto start = added.str().size();
+  for (const auto& [key, value] : logged_fields(line)) {
+    if (const auto names = node_names_in(value); !names.empty())
+      added.with(key + "_name", names);
+  }
+  return line + added.str().substr(start);
+}
+
 void emit(spdlog::level::level_enum level, const std::string& line, const std::string& sentence) {
-  spdlog::log(level, line);
+  spdlog::log(level, with_node_names(line));
   if (sentence.empty())
     return;
   const std::lock_guard lock{the_journal().guard};
@@ -102,7 +116,8 @@ void resolve_error(std::string_view event) {
 }
 
 void log_line::error() const {
-  logged_errors().note_occurrence(error_in(text_), std::chrono::steady_clock::now());
+  if (!text_.starts_with("event=finding_began ")) // the report of a finding must not raise another
+    logged_errors().note_occurrence(error_in(text_), std::chrono::steady_clock::now());
   emit(spdlog::level::err, text_, sentence_);
 }
 void log_line::critical() const {
