@@ -79,6 +79,7 @@ AREAS = {
     "tools/holdfast/etcd": "etcd/import_keys",
     "tools/holdfast/input": "cli/input_cli cli/packs files/changing_sources",
     "tools/holdfast/keys": "services/key",
+    "tools/holdfast/output": "cli/",
     "tools/holdfast/packs": "cli/packs cli/input_cli",
     "tools/holdfast/recovery": "recovery/ cluster/life_cycle",
     "tools/holdfast/services": "services/ chaos/service_copies",

@@ -5,6 +5,8 @@
 #include "tools/holdfast/commands/member_session.hpp"
 #include "tools/holdfast/commands/suggestion.hpp"
 #include "tools/holdfast/etcd/etcd_commands.hpp"
+#include "tools/holdfast/output/command_output.hpp"
+#include "tools/holdfast/output/names.hpp"
 #include "tools/holdfast/templates/render_command.hpp"
 #include "tools/holdfast/templates/upload_command.hpp"
 #include "tools/version/version.hpp"
@@ -50,6 +52,7 @@ void add_commands(CLI::App& app, context& c, const std::vector<std::string>& arg
   add_template_upload_command(*app.get_subcommand("templates"), c);
   add_grant_commands(*app.get_subcommand("machines"), c);
   add_render_command(*app.get_subcommand("machines"), c);
+  accept_machine_names(*app.get_subcommand("machines"));
   add_content_commands(app, c);
   add_file_commands(app, c);
   add_key_commands(app, c);
@@ -81,12 +84,13 @@ const CLI::App& deepest_of(const CLI::App& app) {
 int run(const std::vector<std::string>& arguments, const environment& env, std::ostream& out,
         std::ostream& err, std::function<std::shared_ptr<transport>()> make_transport, person who) {
   CLI::App app{"Client for Holdfast clusters and other servers with the Digital Rebar API", "holdfast"};
+  context c;
   try {
-    context c;
     c.config = load_settings(env);
     c.config.person = std::move(who);
     c.make_transport = std::move(make_transport);
     c.out = &out;
+    c.err = &err;
     c.env = env;
     app.require_subcommand(1);
     app.set_version_flag("--version", std::string{"holdfast "} + msg::version_with_commit());
@@ -96,7 +100,9 @@ int run(const std::vector<std::string>& arguments, const environment& env, std::
     auto marked = prepared(arguments);
     if (!std::equal(marked.begin(), marked.end(), arguments.rbegin()))
       remove_marks(app);
+    app.parse_complete_callback([&] { begin_output(c, app); });
     app.parse(std::move(marked));
+    end_output(c, "");
     out.flush();
     return c.exit_code;
   } catch (const CLI::Success& asked) {
@@ -110,7 +116,8 @@ int run(const std::vector<std::string>& arguments, const environment& env, std::
       err << unknown_word_error(app, arguments, without_mark(unknown.front()));
     return 1;
   } catch (const std::exception& error) {
-    err << "Error: " << printable_lines(error.what()) << "\n";
+    end_output(c, error.what());
+    err << "Error: " << printable_lines(error_for_command(c.command, error.what())) << "\n";
     return 1;
   }
 }

@@ -37,14 +37,14 @@ TEST_CASE("contract 9: etag prints the tag as it came and waits with it") {
 
 TEST_CASE("contract 9: wait looks, then sleeps on the tag until the field has the value") {
   const auto got = cli({"machines", "wait", "u1", "Stage", "done", "30"},
-                       {{"GET /api/v3/machines/u1", {200, {{"etag", "\"1\""}}, R"({"Stage":"none"})"}},
-                        {"GET /api/v3/machines/u1", {304, {{"etag", "\"1\""}}, ""}},
-                        {"GET /api/v3/machines/u1", {200, {{"etag", "\"2\""}}, R"({"Stage":"done"})"}}});
+                       {{"GET /api/v3/machines/Name:u1", {200, {{"etag", "\"1\""}}, R"({"Stage":"none"})"}},
+                        {"GET /api/v3/machines/Name:u1", {304, {{"etag", "\"1\""}}, ""}},
+                        {"GET /api/v3/machines/Name:u1", {200, {{"etag", "\"2\""}}, R"({"Stage":"done"})"}}});
   CHECK(got.out == "complete\n");
   CHECK(got.headers.at(0).count({"If-None-Match", "\"1\""}) == 0);
   CHECK(got.headers.at(1).count({"If-None-Match", "\"1\""}) == 1);
   CHECK(cli({"machines", "wait", "u1", "Runnable", "true", "0"},
-            {{"GET /api/v3/machines/u1", {200, {{"etag", "\"1\""}}, R"({"Runnable":false})"}}})
+            {{"GET /api/v3/machines/Name:u1", {200, {{"etag", "\"1\""}}, R"({"Runnable":false})"}}})
             .out == "timeout\n");
   CHECK(cli({"machines", "wait", "u1", "Stage", "done", "soon"}).err.find("not a duration") !=
         std::string::npos);
@@ -81,20 +81,20 @@ TEST_CASE("contract 3.5: --ref guards an update with a test of the whole object"
 
 TEST_CASE("contract 9: profiles and tasks are added to and taken from lists") {
   CHECK(cli({"machines", "addprofile", "u1", "b"},
-            {{"GET /api/v3/machines/u1", {200, {}, machine}},
-             {R"(PATCH /api/v3/machines/u1 [{"op":"test","path":"/Profiles","from":"","value":["a"]},)"
+            {{"GET /api/v3/machines/Name:u1", {200, {}, machine}},
+             {R"(PATCH /api/v3/machines/Name:u1 [{"op":"test","path":"/Profiles","from":"","value":["a"]},)"
               R"({"op":"replace","path":"/Profiles","from":"","value":["a","b"]}])",
               {200, {}, machine}}})
             .code == 0);
   CHECK(cli({"machines", "removeprofile", "u1", "a"},
-            {{"GET /api/v3/machines/u1", {200, {}, machine}},
-             {R"(PATCH /api/v3/machines/u1 [{"op":"test","path":"/Profiles","from":"","value":["a"]},)"
+            {{"GET /api/v3/machines/Name:u1", {200, {}, machine}},
+             {R"(PATCH /api/v3/machines/Name:u1 [{"op":"test","path":"/Profiles","from":"","value":["a"]},)"
               R"({"op":"replace","path":"/Profiles","from":"","value":[]}])",
               {200, {}, machine}}})
             .code == 0);
   CHECK(cli({"machines", "stage", "u1", "done"},
-            {{"GET /api/v3/machines/u1", {200, {}, machine}},
-             {R"(PATCH /api/v3/machines/u1 [{"op":"test","path":"/Stage","from":"","value":"none"},)"
+            {{"GET /api/v3/machines/Name:u1", {200, {}, machine}},
+             {R"(PATCH /api/v3/machines/Name:u1 [{"op":"test","path":"/Stage","from":"","value":"none"},)"
               R"({"op":"replace","path":"/Stage","from":"","value":"done"}])",
               {200, {}, machine}}})
             .code == 0);
@@ -138,10 +138,10 @@ TEST_CASE("contract 9: meta is got, set and removed") {
 }
 
 TEST_CASE("contract 3.9: actions, and those of jobs under their other name") {
-  CHECK(cli({"machines", "actions", "u1"}, {{"GET /api/v3/machines/u1/actions", {200, {}, "[]"}}}).out ==
+  CHECK(cli({"machines", "actions", "u1"}, {{"GET /api/v3/machines/Name:u1/actions", {200, {}, "[]"}}}).out ==
         "[]\n");
   CHECK(cli({"machines", "runaction", "u1", "boot", R"({"a":1})"},
-            {{R"(POST /api/v3/machines/u1/actions/boot {"a":1})", {200, {}, "{}"}}})
+            {{R"(POST /api/v3/machines/Name:u1/actions/boot {"a":1})", {200, {}, "{}"}}})
             .code == 0);
   CHECK(cli({"jobs", "actions", "j1", "linux"}, {{"GET /api/v3/jobs/j1/actions?os=linux", {200, {}, "[]"}}})
             .code == 0);
@@ -149,8 +149,8 @@ TEST_CASE("contract 3.9: actions, and those of jobs under their other name") {
 }
 
 TEST_CASE("contract 5.1: jobs are created, logged and purged") {
-  CHECK(cli({"jobs", "create", R"({"Machine":"u1"})"},
-            {{R"(POST /api/v3/jobs {"Machine":"u1"})", {204, {}, ""}}})
+  CHECK(cli({"jobs", "create", R"({"Machine":"3e7031fe-3062-45f1-835c-92541bc9cbd3"})"},
+            {{R"(POST /api/v3/jobs {"Machine":"3e7031fe-3062-45f1-835c-92541bc9cbd3"})", {204, {}, ""}}})
             .out == "null\n");
   CHECK(cli({"jobs", "log", "j1"}, {{"GET /api/v3/jobs/j1/log", {200, {}, "Log for Job: j1\n"}}}).out ==
         "Log for Job: j1\n");

@@ -17,10 +17,12 @@ namespace holdfast::cli {
 namespace {
 
 /// How it failed; empty: it did not.
-std::string run_backup_hook(std::string program, std::string folder) {
+std::string run_backup_hook(std::string program, std::string folder, bool output_to_stderr) {
   util::process_options hook{.arguments = {std::move(program), std::move(folder)},
                              .environment = std::nullopt};
   hook.streams.fill(util::inherited_stream);
+  if (output_to_stderr)
+    hook.streams[STDOUT_FILENO] = STDERR_FILENO;
   pid_t child = -1;
   if (const int error = util::spawn_process(hook, child))
     return "cannot be run: " + std::generic_category().message(error);
@@ -32,7 +34,7 @@ std::string run_backup_hook(std::string program, std::string folder) {
 
 } // namespace
 
-void run_backup_hooks(const std::string& hooks, const std::string& folder) {
+void run_backup_hooks(const std::string& hooks, const std::string& folder, bool output_to_stderr) {
   std::error_code unread;
   std::set<std::string> programs;
   for (const auto& entry : std::filesystem::directory_iterator(hooks, unread)) {
@@ -46,7 +48,7 @@ void run_backup_hooks(const std::string& hooks, const std::string& folder) {
   if (unread && unread != std::errc::no_such_file_or_directory)
     failed = "; " + hooks + " cannot be read: " + unread.message();
   for (const auto& program : programs) {
-    if (const auto how = run_backup_hook(program, folder); !how.empty())
+    if (const auto how = run_backup_hook(program, folder, output_to_stderr); !how.empty())
       failed += "; " + program + " " + how;
   }
   if (!failed.empty())

@@ -63,8 +63,10 @@ void export_certificates(context& c, bool with_members) {
     c.warnings()(
         "the other node of this pair is not known yet: export again once `holdfast ha peers` lists it, or "
         "clients will fail after a failover");
+  std::string bundle;
   for (const auto& pem : out)
-    *c.out << pem;
+    bundle += pem;
+  c.print_text(bundle);
 }
 
 } // namespace

@@ -2,6 +2,7 @@
 
 #include "tools/holdfast/client/printable.hpp"
 #include "tools/holdfast/client/yaml_writer.hpp"
+#include "tools/holdfast/output/summary.hpp"
 #include "util/unicode.hpp"
 
 #include <fmt/format.h>
@@ -35,21 +36,6 @@ std::string render_json(const value& v) {
   return out + "\n";
 }
 
-/// The value a column name points at; dots go down into objects.
-const value* find_field(const value& row, const std::string& name) {
-  if (!row.IsObject())
-    return nullptr;
-  // The whole name comes first, because a key may hold a dot itself.
-  const auto whole = row.FindMember(name.c_str());
-  if (whole != row.MemberEnd())
-    return &whole->value;
-  const auto dot = name.find('.');
-  if (dot == std::string::npos)
-    return nullptr;
-  const auto head = row.FindMember(name.substr(0, dot).c_str());
-  return head == row.MemberEnd() ? nullptr : find_field(head->value, name.substr(dot + 1));
-}
-
 std::string cell(const value* v, std::size_t longest) {
   if (v == nullptr || v->IsNull())
     return "";
@@ -80,8 +66,6 @@ std::vector<std::string> columns_of(const value& rows) {
   return columns;
 }
 
-using grid = std::vector<std::vector<std::string>>;
-
 grid make_grid(const value& v, const output_options& options) {
   grid lines;
   rapidjson::Document holder;
@@ -106,6 +90,29 @@ grid make_grid(const value& v, const output_options& options) {
   return lines;
 }
 
+/// The Token of a lease or reservation is a MAC address, and a Key is private only next to a certificate.
+bool is_secret_field(const value& object, const std::string& name) {
+  return name.ends_with("Secret") || name == "Password" || name == "PasswordHash" ||
+         (name == "Token" && !object.HasMember("Addr")) ||
+         (name == "Key" && (object.HasMember("Cert") || object.HasMember("Data")));
+}
+
+} // namespace
+
+const value* find_field(const value& row, const std::string& name) {
+  if (!row.IsObject())
+    return nullptr;
+  // The whole name comes first, because a key may hold a dot itself.
+  const auto whole = row.FindMember(name.c_str());
+  if (whole != row.MemberEnd())
+    return &whole->value;
+  const auto dot = name.find('.');
+  if (dot == std::string::npos)
+    return nullptr;
+  const auto head = row.FindMember(name.substr(0, dot).c_str());
+  return head == row.MemberEnd() ? nullptr : find_field(head->value, name.substr(dot + 1));
+}
+
 std::string render_grid(const grid& lines, const std::string& separator, bool pad) {
   std::vector<std::size_t> widths;
   for (const auto& line : lines) {
@@ -125,21 +132,40 @@ std::string render_grid(const grid& lines, const std::string& separator, bool pa
   return out;
 }
 
-} // namespace
+void hide_secrets(value& v, const output_options& options, const std::string& path) {
+  if (v.IsArray()) {
+    for (auto& item : v.GetArray())
+      hide_secrets(item, options, path);
+  }
+  if (!v.IsObject() || options.show_secrets)
+    return;
+  for (auto& field : v.GetObject()) {
+    const auto name = string_of(field.name);
+    if (field.value.IsObject() || field.value.IsArray())
+      hide_secrets(field.value, options, path + name + ".");
+    else if (is_secret_field(v, name) && !json::text(field.value).empty() &&
+             std::ranges::count(options.print_fields, path + name) == 0)
+      field.value.SetString("(hidden)");
+  }
+}
 
 void check_format(const std::string& format) {
-  if (format != "json" && format != "yaml" && format != "text" && format != "table")
+  if (format != "json" && format != "yaml" && format != "text" && format != "table" && format != "summary")
     throw failure{"Unknown pretty format " + format};
 }
 
 std::string render(const value& v, const output_options& options) {
   check_format(options.format);
-  const document ordered = sorted(v);
+  if (options.format == "summary")
+    return render_summary(v, {}, options, {});
+  document ordered = sorted(v);
   if (options.format == "json")
     return render_json(ordered);
   if (options.format == "yaml")
     return to_yaml(ordered);
   const bool table = options.format == "table";
+  if (table)
+    hide_secrets(ordered, options);
   grid lines = make_grid(ordered, options);
   // Scripts read a single string from this output, so it keeps its line breaks and tabs.
   const bool rows = ordered.IsArray() || ordered.IsObject();

@@ -4,6 +4,7 @@
 #include "tools/holdfast/backup/recovery_keys.hpp"
 #include "tools/holdfast/client/json_access.hpp"
 #include "tools/holdfast/commands/commands.hpp"
+#include "tools/holdfast/output/command_output.hpp"
 #include "util/json_text.hpp"
 #include "util/text_input.hpp"
 #include "util/values.hpp"
@@ -30,7 +31,7 @@ struct run_words {
 };
 
 /// The first server is the member on this host, whose turn it may be.
-void run_if_named(const backup_wish& wish, const std::string& hooks, std::ostream& out) {
+void run_if_named(const backup_wish& wish, const std::string& hooks, std::ostream& out, bool as_json) {
   const std::string path = "system/consensus/backup";
   const document turn = wish.connect(0)->send("POST", path, "{}");
   if (!flag(turn, "Named")) {
@@ -42,7 +43,7 @@ void run_if_named(const backup_wish& wish, const std::string& hooks, std::ostrea
   run_backup(wish, out);
   static_cast<void>(wish.connect(0)->send("POST", path, R"({"Made":true})"));
   out.flush(); // before the hooks write
-  run_backup_hooks(hooks, wish.folder);
+  run_backup_hooks(hooks, wish.folder, as_json);
 }
 
 void start_backup(const run_words& words, context& c) {
@@ -76,15 +77,18 @@ void start_backup(const run_words& words, context& c) {
   wish.sources = servers.size();
   wish.allow_stale = words.allow_stale;
   wish.show = config.person.show;
+  const bool as_json = c.config.output.wants_json();
+  std::optional<json_message_lines> lines;
+  std::ostream out(as_json && !words.once ? &lines.emplace(c.result_stream()) : c.out->rdbuf());
   if (wish.keep.count() > 0 && wish.keep < std::chrono::hours(1) && !util::parse_duration(words.keep, {})) {
-    *c.out << "warning: --keep " << words.keep << " needs a unit, such as " << words.keep
-           << "d. Nothing is deleted\n";
+    out << "warning: --keep " << words.keep << " needs a unit, such as " << words.keep
+        << "d. Nothing is deleted\n";
     wish.keep = {};
   }
   if (words.if_named)
-    run_if_named(wish, words.hooks, *c.out);
+    run_if_named(wish, words.hooks, out, as_json);
   else
-    run_backup(wish, *c.out);
+    run_backup(wish, out);
 }
 
 void add_run(CLI::App& group, context& c) {

@@ -2,6 +2,7 @@
 // Requirements: C-18.
 #include "tools/holdfast/client/json_access.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
+#include "tools/holdfast/output/names.hpp"
 #include "util/json_fields.hpp"
 #include "util/json_text.hpp"
 
@@ -13,6 +14,7 @@ constexpr std::chrono::seconds change_call_limit{60};
 
 void post_change(context& c, const std::string& member, const std::string& verb, const std::string& body) {
   const document peers = c.server().members();
+  remember_member_names(c, peers);
   const auto& peer = member_among(c, peers, member);
   if (verb == "leave" && peers.Size() > 1)
     prepare_to_leave(c, peer);

@@ -10,6 +10,7 @@
 #include <functional>
 #include <iosfwd>
 #include <memory>
+#include <sstream>
 #include <string>
 #include <vector>
 
@@ -19,12 +20,18 @@ namespace holdfast::cli {
 struct context {
   settings config;
   std::function<std::shared_ptr<transport>()> make_transport;
-  std::ostream* out = nullptr;
+  std::ostream* out = nullptr; ///< for messages; see output/command_output.hpp
   std::unique_ptr<session> remote;
   environment env;
   int exit_code = 0; ///< of a command that has not failed
   /// The last member was reached only through the named server, so session_with() tries that route first.
   std::shared_ptr<std::atomic<bool>> prefers_relay = std::make_shared<std::atomic<bool>>(false);
+  std::ostream* err = nullptr;
+  std::string command{};            ///< such as "ha peers", also for "system ha peers"
+  std::ostream* json_out = nullptr; ///< standard output, while `out` points to `messages`
+  std::ostringstream messages{};
+  bool has_result = false;
+  std::map<std::string, std::string> names{}; ///< by UUID; empty: unknown
 
   session& server() {
     if (!remote)
@@ -32,6 +39,14 @@ struct context {
     return *remote;
   }
   void print(const value& v);
+  /// For a command that prints text unless it is given -F json.
+  void print_result(const std::string& as_json, std::string_view as_text);
+  /// Prints a value or document as it is, and with -F json as a string.
+  void print_text(const std::string& content, std::string_view ending = {});
+  /// Standard output, for a command that takes care of output_options::wants_json() itself.
+  std::ostream& result_stream();
+  /// For what must be read before the command ends.
+  [[nodiscard]] std::ostream& prompts() const { return json_out != nullptr ? *err : *out; }
   /// Prints warnings on standard error.
   [[nodiscard]] warning_sink warnings() const;
   /// parse_object_input() of an argument.

@@ -64,20 +64,19 @@ void add_completion_command(CLI::App& app, context& c) {
   auto* group = app.add_subcommand("completion", "print a completion script for a shell");
   group->require_subcommand(1);
   auto* root = &app;
-  const auto print = [root, &c] {
+  const auto print = [root, &c](const std::string& preamble) {
     std::string cases;
     collect(*root, "holdfast", bash_case, cases);
-    *c.out << bash_head << cases << bash_tail;
+    c.print_text(preamble + bash_head + cases + bash_tail);
   };
-  group->add_subcommand("bash", "source <(holdfast completion bash)")->callback(print);
-  group->add_subcommand("zsh", "source <(holdfast completion zsh)")->callback([print, &c] {
-    *c.out << "autoload -U +X bashcompinit && bashcompinit\n";
-    print();
+  group->add_subcommand("bash", "source <(holdfast completion bash)")->callback([print] { print(""); });
+  group->add_subcommand("zsh", "source <(holdfast completion zsh)")->callback([print] {
+    print("autoload -U +X bashcompinit && bashcompinit\n");
   });
   group->add_subcommand("fish", "holdfast completion fish | source")->callback([root, &c] {
     std::string cases;
     collect(*root, "holdfast", fish_case, cases);
-    *c.out << fish_head << cases << fish_tail;
+    c.print_text(fish_head + cases + fish_tail);
   });
 }
 

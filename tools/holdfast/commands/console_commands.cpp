@@ -11,7 +11,7 @@ namespace holdfast::cli {
 namespace {
 
 console::surroundings surroundings_of(context& c) {
-  return {c.config, c.make_transport, c.env, *c.out};
+  return {c.config, c.make_transport, c.env, c.result_stream()};
 }
 
 CLI::Option* add_duration(CLI::App& command, const std::string& name,
@@ -55,7 +55,13 @@ void add_console(CLI::App& app, context& c) {
       ->excludes(record)
       ->excludes(every);
   command->add_flag("--read-only", w->read_only, "disable the keys that change the cluster");
-  command->callback([w, &c] { console::run_console(surroundings_of(c), *w); });
+  command->callback([w, &c] {
+    if (c.config.output.wants_json() && !w->json) { // unlike --json, it ends when the text in a pipe would
+      w->json = true;
+      w->once = w->once || (!w->until && !w->lasts && w->record.empty());
+    }
+    console::run_console(surroundings_of(c), *w);
+  });
 }
 
 } // namespace
@@ -73,7 +79,10 @@ void add_console_commands(CLI::App& app, context& c) {
       ->type_name("TIME");
   journal->add_flag("--follow", j->follow, "keep printing new entries");
   journal->add_flag("--json", j->json, "print one JSON object per line");
-  journal->callback([j, &c] { console::run_journal(surroundings_of(c), *j); });
+  journal->callback([j, &c] {
+    j->json = j->json || c.config.output.wants_json();
+    console::run_journal(surroundings_of(c), *j);
+  });
   auto which = std::make_shared<std::string>();
   auto* trace = app.add_subcommand("trace", "trace a write across all members and show its slowest step");
   trace

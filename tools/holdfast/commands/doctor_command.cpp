@@ -148,7 +148,7 @@ document report(const std::vector<examined_member>& members, const std::vector<f
 /// Findings are paragraphs, because their texts are too long for the columns of a terminal.
 void print_for_terminal(context& c, const document& whole_report) {
   output_options how = c.config.output;
-  how.format = "table";
+  how.format = how.format_given ? "summary" : "table";
   if (how.print_fields.empty())
     how.print_fields = {"Name", "ApiUrl", "Role", "Active", "Version", "LagEntries", "SkewMs"};
   *c.out << render(whole_report["Members"], how);
@@ -162,13 +162,14 @@ void print_for_terminal(context& c, const document& whole_report) {
       *c.out << "  Remedy: " << printable_lines(remedy) << "\n";
   }
   c.out->flush();
-  c.config.person.tell("note: this is text because the output is a terminal; for JSON, give -F json");
+  if (!how.format_given)
+    c.config.person.tell("note: this is text because the output is a terminal; for JSON, give -F json");
 }
 
 /// As text or table it is two lists: the members, then the findings with their texts whole.
 void print_report(context& c, const document& whole_report) {
   output_options how = c.config.output;
-  if (!how.format_given && c.out == &std::cout && ::isatty(STDOUT_FILENO) == 1)
+  if (how.format == "summary" || (!how.format_given && c.out == &std::cout && ::isatty(STDOUT_FILENO) == 1))
     return print_for_terminal(c, whole_report);
   if (how.format != "table" && how.format != "text")
     return c.print(whole_report);

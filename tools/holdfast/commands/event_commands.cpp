@@ -9,12 +9,16 @@ namespace {
 
 void watch(context& c, const std::string& filter) {
   const auto print = [&c](const std::string& text) {
-    const document event = parse_json(text, "an event");
+    document event = parse_json(text, "an event");
     const bool handshake = event.IsObject() && event.HasMember("Type") && event["Type"].IsString() &&
                            std::string_view{event["Type"].GetString()} == "websocket";
     if (!handshake) {
+      if (c.config.output.format == "summary") { // one row for each event
+        c.config.output.no_header = true;
+        event = parse_json("[" + text + "]", "an event");
+      }
       c.print(event);
-      c.out->flush();
+      c.result_stream().flush();
     }
     return true;
   };

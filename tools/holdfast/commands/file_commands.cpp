@@ -9,6 +9,7 @@
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
 #include "util/http_status.hpp"
+#include "util/json_text.hpp"
 
 #include <chrono>
 #include <filesystem>
@@ -66,7 +67,7 @@ void add_file_download(CLI::App& group, const std::string& prefix, const std::st
     const std::string to = behind("to", w->rest, "ITEM to DEST");
     const std::string path = join(prefix, w->item) + ending;
     if (to.empty() || to == "-")
-      download_file(c.server(), path, *c.out);
+      download_file(c.server(), path, c.result_stream()); // in every format, or a redirected copy would be corrupt
     else
       download_file(c.server(), path, to);
   });
@@ -87,7 +88,9 @@ void add_file_exists(CLI::App& group, const std::string& prefix, context& c) {
       throw failure{prefix + ":" + w->item + " does not exist"};
     if (http_status::is_error(answer.status))
       throw failure{"whether " + prefix + ":" + w->item + " exists is unknown: " + error_text(answer)};
-    *c.out << w->item << ": " << digest_in(answer) << "\n";
+    const std::string digest{digest_in(answer)};
+    c.print_result(msg::json_object().text("Path", w->item).text("Sha256", digest).take(),
+                   w->item + ": " + digest + "\n");
   });
 }
 

@@ -53,16 +53,16 @@ void add_global_flags(CLI::App& app, context& c) {
          "--consistency", [&s](const std::string& word) { s.read_locally = word == "local"; },
          "local: read from the connected node, even without quorum; may be stale")
       ->check(CLI::IsMember({"linear", "local"}));
-  app.add_option("-F,--format", s.output.format, "json, yaml, text or table")
+  app.add_option("-F,--format", s.output.format, "summary (for people), json, yaml, text or table")
       ->transform(util::to_lower)
-      ->each([&s](const std::string&) { s.output.format_given = true; })
+      ->each([&s](const std::string&) { s.output.format_given = s.output.format_flag = true; })
       ->capture_default_str();
   app.add_option_function<std::string>(
       "-J,--print-fields",
       [&s](const std::string& names) { s.output.print_fields = split_words(names, ","); },
-      "columns for text and table");
-  app.add_flag("-H,--no-header", s.output.no_header, "no header line in text and table");
-  app.add_option("-j,--truncate-length", s.output.truncate_length, "maximum cell width in text and table")
+      "columns for summary, text and table");
+  app.add_flag("-H,--no-header", s.output.no_header, "no header line in summary, text and table");
+  app.add_option("-j,--truncate-length", s.output.truncate_length, "maximum cell width in summary, text and table")
       ->capture_default_str();
   app.add_flag("-N,--no-color", s.output.no_color, "disable colors");
   app.add_option_function<std::string>(

@@ -38,20 +38,20 @@ constexpr const char* help_examples[] = {
     "journal --since 2h --json",
     "trace probe",
     "trace slow",
-    "ha peers -F table",
-    "ha doctor -F table",
+    "ha peers -F summary",
+    "ha doctor -F summary",
     "ha failOverSafe 3s",
     "ha transfer server-2",
     "ha drain server-3 --for 0",
     "ha verify",
     "ha join-token --ttl 1h",
-    "ha join-token --list -F table",
+    "ha join-token --list -F summary",
     "ha priority server-2 200",
     "ha failback off",
-    "ha upgrade --check -F table",
-    "ha roots -F table",
-    "vip status",
-    "actors -F table",
+    "ha upgrade --check -F summary",
+    "ha roots -F summary",
+    "vip status -F summary",
+    "actors -F summary",
     "actors suspend vip --on server-3 --why 'a drill'",
     "actors resume vip --on server-3",
     "actors kill vip --on server-3 --why 'a drill'",
@@ -59,19 +59,19 @@ constexpr const char* help_examples[] = {
     "files upload /etc/os-release as notes/os-release",
     "files list notes",
     "files download notes/os-release to os-release",
-    "files status -F table",
+    "files status -F summary",
     "files wait --all 30s",
     "isos list",
     "kv put app/db/host 10.0.0.5",
     "kv get app/db/host",
-    "kv list app/ -F table",
+    "kv list app/ -F summary",
     "kv export app/",
     "kv delete app/db/host",
     "etcd status",
     "lock nightly -- date",
-    "services -F table",
+    "services -F summary",
     "run myapp",
-    "contents list -F table",
+    "contents list -F summary",
     "backup run copy --once",
     "backup verify copy",
     "restore copy --base-root restored --dry-run",
@@ -84,7 +84,7 @@ constexpr const char* help_examples[] = {
     "logs get",
     R"(events post '{"Type": "drill", "Action": "begin", "Key": "night"}')",
     "system certs get",
-    "system ha active",
+    "system ha active -F summary",
     "objects list",
     "completion bash > holdfast.bash",
     R"(profiles create '{"Name": "site"}')",
@@ -92,14 +92,14 @@ constexpr const char* help_examples[] = {
     "profiles get site param ntp-server",
     "profiles destroy site",
     "machines create m1",
-    "machines show Name:m1",
+    "machines show m1",
     "machines count",
     "machines render m1 bootenv local",
     "users token rocketskates ttl 1h",
 };
 
 constexpr const char* first_examples[] = {"status", "console", "journal --since 2h",
-                                          "profiles list -F table"};
+                                          "profiles list -F summary"};
 
 /// The words that lead to a page, each followed by a blank.
 std::string words_of_page(const CLI::App* page) {
@@ -111,7 +111,7 @@ std::vector<std::string> examples_of_page(const std::string& page) {
     return {std::begin(first_examples), std::end(first_examples)};
   std::vector<std::string> all{std::begin(help_examples), std::end(help_examples)};
   for (const auto& kind : object_kinds())
-    all.push_back(std::string{kind.prefix} + " list -F table");
+    all.push_back(std::string{kind.prefix} + " list -F summary");
   std::erase_if(all, [&page](const std::string& one) { return !(one + " ").starts_with(page); });
   return all;
 }

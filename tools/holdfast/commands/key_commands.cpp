@@ -104,18 +104,18 @@ void put_key(context& c, const key_arguments& given) {
 }
 
 void flush_output(context& c) {
-  if (!c.out->flush())
+  if (!c.result_stream().flush())
     throw failure{"cannot write to standard output"};
 }
 
 void get_key(context& c, const key_arguments& given) {
   const auto response = c.server().call(key_request("GET", given));
   if (given.only_revision)
-    *c.out << revision_in(response) << '\n';
-  else if (::isatty(STDOUT_FILENO) == 1)
-    *c.out << printable_lines(response.body) << (response.body.ends_with('\n') ? "" : "\n");
+    c.result_stream() << revision_in(response) << '\n';
+  else if (::isatty(STDOUT_FILENO) == 1 && (!c.config.output.wants_json() || json::parse(response.body)))
+    c.result_stream() << printable_lines(response.body) << (response.body.ends_with('\n') ? "" : "\n");
   else
-    *c.out << response.body;
+    c.print_text(response.body);
   flush_output(c);
 }
 
@@ -168,7 +168,7 @@ void watch_keys(context& c, const key_arguments& given) {
       connected = true;
       cursor = text(changes, "Cursor");
       if (flag(changes, "Reset") || !changes["Keys"].Empty() || !json::array_at(changes, "Deleted").empty())
-        *c.out << to_compact(changes) << '\n';
+        c.result_stream() << to_compact(changes) << '\n';
       flush_output(c);
     } catch (const cluster_unavailable& error) {
       if (!connected)
@@ -276,7 +276,7 @@ void export_keys(context& c, const key_arguments& given) {
                          ? " is sealed: add --decode to export sealed values in plain text, or --skip-sealed"
                          : " cannot be exported without the permission get")};
   }
-  write_key_export(*c.out, snapshot);
+  write_key_export(c.result_stream(), snapshot);
   flush_output(c);
 }
 

@@ -147,6 +147,7 @@ void add_lock_command(CLI::App& app, context& c, const std::vector<std::string>&
     if (after_dashes !=
         std::ssize(given->command)) // otherwise the options of holdfast would be taken out of the command
       throw failure{"put -- before the command: holdfast lock NAME [OPTIONS] -- COMMAND"};
+    c.result_stream(); // standard output belongs to the command
     c.exit_code = run_under_lock(c, *given);
   });
 }

@@ -4,6 +4,7 @@
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/input/object_input.hpp"
 #include "tools/holdfast/input/param_input.hpp"
+#include "tools/holdfast/output/names.hpp"
 #include "util/http_status.hpp"
 
 #include <chrono>
@@ -53,7 +54,9 @@ void refuse_errors(const value& v) {
 } // namespace
 
 void context::print(const value& v) {
-  *out << render(v, config.output);
+  result_stream() << (config.output.format == "summary"
+                          ? render_summary(v, summary_columns(command), config.output, names_for_summary(*this))
+                          : render(v, config.output));
   if (config.object_errors_fatal)
     refuse_errors(v);
 }
@@ -129,7 +132,7 @@ void add_list(CLI::App& group, const std::string& prefix, context& c) {
   verb->add_option("--offset", w->offset, "number of results to skip");
   add_shape_flags(*verb, w);
   verb->callback([w, prefix, &c] {
-    query q = filters(w->rest);
+    query q = filters_of_kind(c, prefix, w->rest);
     for (auto& pair : shape_flags(*w))
       q.push_back(std::move(pair));
     if (w->limit != -1)
@@ -148,11 +151,11 @@ void add_count(CLI::App& group, const std::string& prefix, context& c) {
     request what;
     what.method = "HEAD";
     what.path = prefix;
-    what.parameters = filters(w->rest);
+    what.parameters = filters_of_kind(c, prefix, w->rest);
     const std::string count = c.server().call(std::move(what)).header("x-drp-list-filter-count");
     if (count.empty())
       throw failure{"the server did not send X-DRP-LIST-FILTER-COUNT"};
-    *c.out << count << "\n";
+    c.print_text(count, "\n");
   });
 }
 
@@ -206,14 +209,14 @@ void add_etag(CLI::App& group, const object_kind& kind, context& c) {
     }
     const reply answer = c.server().call_any(std::move(what));
     if (answer.status == http_status::not_modified)
-      *c.out << "Timeout: no change\n";
+      c.print_text("Timeout: no change", "\n");
     else if (http_status::is_error(answer.status))
       throw failure{prefix + ":" + w->id +
                     (answer.status == http_status::not_found
                          ? " does not exist"
                          : ": HTTP status " + std::to_string(answer.status))};
     else
-      *c.out << answer.header("etag") << "\n";
+      c.print_text(answer.header("etag"), "\n");
   });
 }
 
@@ -346,7 +349,7 @@ void add_wait(CLI::App& group, const object_kind& kind, context& c) {
   verb->add_option("value", w->second, "the value to wait for")->required();
   verb->add_option("timeout", w->third, "seconds, or a duration such as 5m (default: a day)");
   const std::string prefix = kind.prefix;
-  verb->callback([w, prefix, &c] { *c.out << wait_for_field(c, join(prefix, w->id), *w) << "\n"; });
+  verb->callback([w, prefix, &c] { c.print_text(wait_for_field(c, join(prefix, w->id), *w), "\n"); });
 }
 
 void add_meta(CLI::App& group, const object_kind& kind, context& c) {

@@ -1,5 +1,6 @@
 // contents bundle, unbundle, document (no server needed), bundlize and convert.
 #include "tools/holdfast/commands/commands.hpp"
+#include "tools/holdfast/output/names.hpp"
 #include "tools/holdfast/packs/pack.hpp"
 #include "tools/holdfast/packs/pack_folder.hpp"
 #include "util/http_status.hpp"
@@ -96,7 +97,7 @@ void add_document(CLI::App& group, context& c) {
   auto w = std::make_shared<pack_words>();
   auto* verb = group.add_subcommand("document", "print the documentation of a pack as Markdown: FILE");
   verb->add_option("file", w->file, "the pack to read: .json, .yaml or .yml")->required();
-  verb->callback([w, &c] { *c.out << pack_markdown(read_pack(c, w->file)); });
+  verb->callback([w, &c] { c.print_text(pack_markdown(read_pack(c, w->file))); });
 }
 
 void add_convert(CLI::App& group, context& c) {
@@ -151,7 +152,7 @@ void fetch_into(document& pack, const std::string& word, context& c) {
   if (!is_pack_section(prefix))
     throw failure{"there are no objects of the kind '" + prefix + "' in " + word};
   if (which.find('=') == std::string::npos) {
-    put_in_pack(pack, prefix, c.server().get(join(prefix, which)));
+    put_in_pack(pack, prefix, c.server().get(join(prefix, prefix == "machines" ? machine_key(which) : which)));
     return;
   }
   const document all = c.server().get(prefix, filters({which}));

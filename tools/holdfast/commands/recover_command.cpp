@@ -155,7 +155,7 @@ std::string check_membership(context& c, const std::string& root, const msg::ha_
 }
 
 void recover(context& c, const std::string& base_root, const std::string& wal, const std::string& file_root) {
-  auto& out = *c.out;
+  auto& out = c.prompts();
   const auto root = util::directory_path(base_root).string();
   check_owner(root);
   std::string error;
@@ -191,8 +191,8 @@ void recover(context& c, const std::string& base_root, const std::string& wal, c
     failed = cluster::save_removal(root, {}, cluster::removal_level::none);
   if (!failed.empty())
     throw failure{failed + ": repeat the command before this member is started"};
-  out << "\nDone. Start this member; once it serves, join the others again (holdfast ha join-token, holdfast "
-         "ha join).\n";
+  *c.out << "\nDone. Start this member; once it serves, join the others again (holdfast ha join-token, holdfast "
+            "ha join).\n";
 }
 
 } // namespace

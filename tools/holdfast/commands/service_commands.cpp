@@ -39,6 +39,7 @@ void run_named_service(context& c, const std::string& name) {
   config.person = {};
   if (config.endpoints.size() != 1)
     throw failure{"the endpoint of a runner must be the member on this host alone: set RS_ENDPOINT"};
+  c.result_stream(); // standard output belongs to the service
   run_service(service);
 }
 
@@ -104,8 +105,11 @@ void add_service_commands(CLI::App& app, context& c) {
             load_service(name->find_first_of("./") == std::string::npos ? service_file(c, *name)
                                                                         : std::filesystem::path(*name));
         std::ranges::for_each(loaded.definition.warnings, c.warnings());
-        *c.out << fmt::format("runs {} on {}\n", json::encode(loaded.definition.run),
-                              loaded.definition.active_only ? "the active member" : "every member");
+        const auto program = json::encode(loaded.definition.run);
+        const bool active_only = loaded.definition.active_only;
+        c.print_result(
+            msg::json_object().raw("Run", program).flag("ActiveOnly", active_only).take(),
+            fmt::format("runs {} on {}\n", program, active_only ? "the active member" : "every member"));
       })
       ->add_option("service", *name, "a name or a file")
       ->required();

@@ -47,6 +47,7 @@ void init_cluster(context& c, const msg::init_cluster& call, const std::vector<s
   }
   report.RemoveMember("NeedsPassword");
   c.config.output.truncate_length = cluster::max_join_token_bytes;
+  c.config.output.show_secrets = true;
   c.print(report);
 }
 
@@ -88,7 +89,7 @@ void add_join_token_command(CLI::App& ha, context& c) {
     if (list->count() > 0)
       return print_join_tokens(c, c.server().get(join_tokens_path));
     if (revoke->count() == 0) {
-      *c.out << create_join_token(c.server(), ttl->as<std::string>()) << "\n";
+      c.print_text(create_join_token(c.server(), ttl->as<std::string>()), "\n");
       return;
     }
     const auto word = read_input(revoke->as<std::string>()).text;

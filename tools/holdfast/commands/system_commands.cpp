@@ -31,13 +31,13 @@ void add_signurl_command(CLI::App& system, context& c) {
     const std::string root = c.server().endpoint() + "/api/v3/";
     const std::string file = w->first.starts_with(root) ? w->first.substr(root.size()) : w->first;
     if (file.find("://") != std::string::npos) {
-      *c.out << file << '\n';
+      c.print_text(file, "\n");
       return;
     }
     if (!file.starts_with("files/") && !file.starts_with("isos/"))
       throw failure{"`" + file + "` names no file: write files/PATH or isos/NAME"};
     const auto link = c.server().get(join("system/signurl", file), {{"ttl", w->second}});
-    *c.out << c.server().endpoint() << msg::text_at(link, "Path") << '\n';
+    c.print_text(c.server().endpoint() + msg::text_at(link, "Path"), "\n");
   });
 }
 
@@ -65,6 +65,7 @@ void add_certificate_commands(CLI::App& group, const std::string& path, const st
     // Scripts read the key from a pipe. On a terminal it would stay in the scrollback and in session logs.
     if (hide->count() > 0 || (show->count() == 0 && ::isatty(STDOUT_FILENO) == 1))
       remove_private_key(answer);
+    c.config.output.show_secrets = show->count() > 0;
     c.print(answer);
   });
   add_generated_certificate_commands(*certs, c);
@@ -150,7 +151,7 @@ void add_system_commands(CLI::App& app, context& c) {
   add_repair_command(*ha, c);
   add_recover_command(*ha, c);
   auto* shortcut =
-      app.add_subcommand("ha", "members and roles: peers, doctor, transfer, enroll, remove, upgrade");
+      app.add_subcommand("ha", "members and roles: init, join, peers, transfer, remove, upgrade");
   shortcut->require_subcommand(1);
   add_ha_commands(*shortcut, c);
   add_repair_command(*shortcut, c);

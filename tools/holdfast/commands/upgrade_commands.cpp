@@ -3,6 +3,7 @@
 #include "tools/holdfast/client/json_access.hpp"
 #include "tools/holdfast/client/printable.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
+#include "tools/holdfast/output/names.hpp"
 #include "tools/holdfast/upgrade/upgrade_plan.hpp"
 #include "util/http_status.hpp"
 
@@ -77,7 +78,11 @@ public:
 private:
   using reasons_source = std::function<std::vector<std::string>()>;
 
-  void say(const std::string& line) { *context_.out << printable_lines(line) << std::endl; }
+  void say(const std::string& line) {
+    *context_.out << printable_lines(line) << std::endl;
+    if (context_.config.output.wants_json()) // the result comes minutes later
+      context_.prompts() << printable_lines(line) << std::endl;
+  }
 
   void look() {
     members_.clear();
@@ -240,6 +245,7 @@ void add_upgrade_commands(CLI::App& ha, context& c) {
   auto member = std::make_shared<std::string>();
   const auto post = [member, &c](const std::string& path, const std::string& body) {
     const document peers = c.server().members();
+    remember_member_names(c, peers);
     auto response = session_with(c, member_among(c, peers, *member), restart_call_limit)->send("POST", path, body);
     c.print(response);
     return response;

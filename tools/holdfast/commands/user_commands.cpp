@@ -1,6 +1,7 @@
 // users password|token|passwordhash, and the jobs verbs.
 #include "crypto/random.hpp"
 #include "tools/holdfast/commands/commands.hpp"
+#include "tools/holdfast/output/names.hpp"
 #include "util/hex.hpp"
 #include "util/unicode.hpp"
 
@@ -54,7 +55,7 @@ void add_user_commands(CLI::App& group, context& c) {
   auto* hash = group.add_subcommand("passwordhash", "print the hash of a password, for content packs");
   hash->add_option("password", h->password, "- reads standard input; prompts if omitted");
   hash->callback([h, &c] {
-    *c.out << password_hash(password_from(h->password, c.config.person, "Password: ", true)) << "\n";
+    c.print_text(password_hash(password_from(h->password, c.config.person, "Password: ", true)), "\n");
   });
   add_token_command(group, c);
 }
@@ -69,7 +70,7 @@ void add_token_command(CLI::App& group, context& c) {
   auto t = std::make_shared<token_words>();
   auto* token = group.add_subcommand("token", std::string("get a token: ") + (of_user ? "USER" : "ID") +
                                                   " [ttl T] [scope S] [action A] [specific X]");
-  token->add_option("id", t->id, of_user ? "the user's name" : "the machine's UUID, or Name:NAME")->required();
+  token->add_option("id", t->id, "the user's name")->required();
   token->add_option("words", t->rest,
                     std::string("pairs of ttl, scope, action, specific") + (of_user ? ", roles" : "") +
                         " and a value");
@@ -85,6 +86,7 @@ void add_token_command(CLI::App& group, context& c) {
         throw CLI::ValidationError("words", "a machine has no roles; use scope, action and specific");
       q.emplace_back(name, t->rest[i + 1]);
     }
+    c.config.output.show_secrets = true;
     c.config.needs_user = true; // a token that the cluster's token grants would end with the next removal
     c.print(c.server().get(join(prefix, join(t->id, "token")), std::move(q)));
   });
@@ -95,13 +97,18 @@ void add_grant_commands(CLI::App& machines, context& c) {
   auto* grants = machines.add_subcommand("grants", "show who approved the machine's tasks, stages and profiles");
   auto* approve = machines.add_subcommand("approve", "give the machine's tasks their claims and secure values");
   for (auto* command : {grants, approve})
-    command->add_option("id", *id, "the machine's UUID, or Name:NAME")->required();
+    command->add_option("id", *id)->required();
   grants->callback([id, &c] { c.print(c.server().get(join("machines", join(*id, "grants")))); });
   approve->callback([id, &c] { c.print(c.server().send("POST", join("machines", join(*id, "approve")), "{}")); });
 }
 
 /// A machine writes the log, so a terminal gets its control characters as text.
 static void print_job_log(context& c, request what) {
+  if (c.config.output.wants_json()) {
+    std::string log;
+    c.server().download(std::move(what), {nullptr, [&log](std::string_view bytes) { log += bytes; }});
+    return c.print_text(log);
+  }
   const bool on_terminal = c.out == &std::cout && ::isatty(STDOUT_FILENO) == 1;
   std::string rest; // may be the start of a character
   const auto print = [&](std::string_view bytes) {
@@ -161,8 +168,12 @@ void add_job_commands(CLI::App& group, context& c) {
   auto n = std::make_shared<job_words>();
   auto* create = group.add_subcommand("create", "create a job from JSON or YAML");
   create->add_option("job", n->id, "JSON, YAML, a file or -")->required();
-  create->callback(
-      [n, &c] { c.print(c.server().send("POST", "jobs", to_compact(c.read_object("jobs", n->id)))); });
+  create->callback([n, &c] {
+    auto job = c.read_object("jobs", n->id);
+    if (auto* machine = json::member(job, "Machine"); machine != nullptr && machine->IsString())
+      *machine = string_value(machine_uuid(c, string_of(*machine)), job.GetAllocator());
+    c.print(c.server().send("POST", "jobs", to_compact(job)));
+  });
 
   auto l = std::make_shared<job_words>();
   auto* log = group.add_subcommand("log", "print a job's log, or append a file (or -) to it");

@@ -7,6 +7,7 @@
 #include "tools/holdfast/console/runs.hpp"
 #include "tools/holdfast/console/space_summary.hpp"
 #include "tools/holdfast/etcd/etcd_summary.hpp"
+#include "util/json_text.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -153,6 +154,40 @@ private:
   bool met_ = false;
 };
 
+msg::json_object& add_status(msg::json_object& out, int exit_code, const std::string& reason) {
+  static constexpr std::array<const char*, 3> words{"healthy", "needs-attention", "not-writable"};
+  return out.text("Status", words.at(static_cast<std::size_t>(exit_code))).text("Reason", reason);
+}
+
+/// `sources` has the JSON text of each line that was received.
+std::string status_json(const model& seen, const std::map<line_ptr, std::string>& sources,
+                        std::string_view etcd, std::string_view space) {
+  const auto judged = judge(seen);
+  std::vector<std::string> members;
+  for (const auto& one : seen.members()) {
+    const auto source = [&](const line_ptr& told) {
+      return seen.answers(one) && sources.contains(told) ? sources.at(told) : std::string("null");
+    };
+    msg::json_object item;
+    item.text("Name", one.name).text("ConsensusID", one.id).text("ApiUrl", one.url);
+    item.flag("Observer", one.observer).flag("Responds", seen.answers(one)).text("Error", seen.silence(one));
+    members.push_back(item.raw("Node", source(one.node)).raw("Vip", source(one.vip)).take());
+  }
+  std::vector<std::string> standing;
+  for (const auto& found : judged.findings) {
+    msg::json_object item;
+    for (const char* key : {"Rule", "Severity", "What", "Remedy"})
+      item.text(key, found->text(key));
+    const auto& id = found->text("Member");
+    standing.push_back(item.text("ConsensusID", id).text("Name", seen.name_of(id)).take());
+  }
+  msg::json_object out;
+  add_status(out, judged.exit_code(), judged.stands);
+  out.text("Active", judged.active != nullptr ? judged.active->name : "").text("Etcd", etcd).text("Space", space);
+  out.raw("FaultTolerance", std::to_string(judged.may_fail));
+  return out.raw("Members", msg::json_list(members)).raw("Findings", msg::json_list(standing)).take();
+}
+
 } // namespace
 
 bool surroundings::at_terminal() const {
@@ -178,6 +213,7 @@ std::vector<std::string> view_names() {
 
 int run_status(const surroundings& around) {
   constexpr int entries = 5;
+  const bool as_json = around.config.output.wants_json();
   std::optional<cluster_connection> cluster;
   try {
     cluster.emplace(
@@ -185,16 +221,25 @@ int run_status(const surroundings& around) {
         std::vector{watch_of({"node", "link", "vip", "finding"}, usual_pace), history_of(false, entries)},
         usual_pace);
   } catch (const unreachable& error) {
-    around.out << "NO MEMBER RESPONDS: " << printable(error.what()) << "\n";
+    msg::json_object status;
+    add_status(status, 2, "no member responds: " + printable(error.what()));
+    status.text("Active", "").raw("Members", "[]").raw("Findings", "[]");
+    around.out << (as_json ? render(parse_json(status.take(), "the status"), {})
+                           : "NO MEMBER RESPONDS: " + printable(error.what()) + "\n");
     return 2;
   }
   model seen;
-  cluster->gather(
-      seen, [&seen](const received& one) { seen.apply(one.told); }, true);
+  std::map<line_ptr, std::string> sources;
+  const auto take = [&](const received& one) {
+    seen.apply(one.told);
+    sources[one.told] = one.json;
+  };
+  cluster->gather(seen, take, true);
   seen.stop_waiting();
   const auto etcd = etcd_summary(cluster->read_if_possible("etcd"));
   const auto space = space_summary(cluster->read_if_possible("system/consensus/health"));
-  around.out << plain_text(draw_status(seen, around.width(), etcd, space), around.ascii());
+  around.out << (as_json ? render(parse_json(status_json(seen, sources, etcd, space), "the status"), {})
+                         : plain_text(draw_status(seen, around.width(), etcd, space), around.ascii()));
   return judge(seen).exit_code();
 }
 

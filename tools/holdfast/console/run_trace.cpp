@@ -4,6 +4,7 @@
 #include "tools/holdfast/console/runs.hpp"
 #include "tools/holdfast/console/screens/write_steps.hpp"
 #include "tools/holdfast/console/write_path.hpp"
+#include "util/json_text.hpp"
 
 #include <fmt/format.h>
 
@@ -41,9 +42,10 @@ public:
       ask(trace_of_write(done.index));
     }
     show(done.index);
+    report_.raw("ClientUs", std::to_string(done.took_us));
     const auto steps_us = static_cast<double>(join_marks(seen_.marks_of(done.index)).took_us);
     const auto client_us = static_cast<double>(done.took_us);
-    around_.out << fmt::format(
+    text_ << fmt::format(
         " this client measured {:.2f} ms: the steps, and {:.2f} ms for the round trip\n", client_us / 1000,
         (client_us - steps_us) / 1000);
   }
@@ -52,9 +54,13 @@ public:
     ask(trace_of_slow_writes);
     const auto list = writes_view.list({seen_, judge(seen_), around_.width()});
     print(lay_out(list, nullptr, around_.width(), static_cast<int>(list.rows.size()) + 1));
+    std::vector<std::string> writes;
+    for (const auto& write : list.rows)
+      writes.push_back(sources_.at(write.facts));
+    report_.raw("Writes", msg::json_list(writes));
     if (list.rows.empty())
       return;
-    around_.out << "\n";
+    text_ << "\n";
     one(list.rows.front().facts->whole("Index"));
   }
 
@@ -63,12 +69,18 @@ public:
     show(index);
   }
 
+  void finish() {
+    if (around_.config.output.wants_json())
+      around_.out << render(parse_json(report_.take(), "the trace"), {});
+  }
+
 private:
   void gather() {
     const auto take = [this](const received& got) {
       if (got.told->kind() == "refused")
         throw failure{"the trace was refused: " + got.told->text("Why")};
       seen_.apply(got.told);
+      sources_[got.told] = got.json;
     };
     cluster_.gather(seen_, take, false);
   }
@@ -92,19 +104,32 @@ private:
     });
   }
 
-  void show(std::int64_t index) const {
+  void show(std::int64_t index) {
     if (seen_.marks_of(index).empty())
       throw failure{fmt::format("no member has the steps of write {}: members keep only recent writes and "
                                 "the slowest of the last hour, which `holdfast trace slow` lists",
                                 index)};
     print(write_steps(seen_, index, around_.width()));
+    const auto path = join_marks(seen_.marks_of(index));
+    std::vector<std::string> steps;
+    for (const auto& step : path.steps) {
+      msg::json_object item;
+      item.text("Member", seen_.name_of(step.node)).text("Step", step.step).text("Peer", seen_.name_of(step.peer));
+      item.raw("AtUs", std::to_string(step.at_us)).raw("TookUs", std::to_string(step.took_us));
+      steps.push_back(item.flag("Awaited", step.awaited).take());
+    }
+    report_.raw("Index", std::to_string(index)).raw("TookUs", std::to_string(path.took_us));
+    report_.raw("ClockErrorUs", std::to_string(path.error_us)).raw("Steps", msg::json_list(steps));
   }
 
-  void print(const screen& lines) const { around_.out << plain_text(lines, around_.ascii()); }
+  void print(const screen& lines) { text_ << plain_text(lines, around_.ascii()); }
 
   const surroundings& around_;
   cluster_connection cluster_;
   model seen_;
+  std::map<line_ptr, std::string> sources_; ///< the JSON text of each line
+  msg::json_object report_;
+  std::ostream text_{around_.config.output.wants_json() ? nullptr : around_.out.rdbuf()}; ///< null discards
 };
 
 } // namespace
@@ -121,6 +146,7 @@ void run_trace(const surroundings& around, const std::string& which) {
     tracer.slow();
   else
     tracer.one(index);
+  tracer.finish();
 }
 
 } // namespace holdfast::cli::console

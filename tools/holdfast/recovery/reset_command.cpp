@@ -33,12 +33,13 @@ void become_owner(const std::string& root) {
 }
 
 void confirm_reset(context& c, const std::string& root) {
-  *c.out << "The node in " << root << " will start with a new identity, no data and the initial password.\n"
-         << "Its data moves to " << root << "/reset and stays there until you delete it.\n";
+  c.prompts() << "The node in " << root
+              << " will start with a new identity, no data and the initial password.\n"
+              << "Its data moves to " << root << "/reset and stays there until you delete it.\n";
   if (const auto state = cluster::ha_state_store(cluster::real_files(), root).peek(); state && state->enabled)
-    *c.out << "If " << printable(state->ha_id) << " still lists this node, also run this there: "
-           << "holdfast ha remove " << state->consensus_id << "\n";
-  *c.out << "Reset this node? [y/N] " << std::flush;
+    c.prompts() << "If " << printable(state->ha_id) << " still lists this node, also run this there: "
+                << "holdfast ha remove " << state->consensus_id << "\n";
+  c.prompts() << "Reset this node? [y/N] " << std::flush;
   std::string typed;
   std::getline(std::cin, typed);
   if (!util::parse_bool(typed).value_or(false))

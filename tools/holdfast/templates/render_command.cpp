@@ -3,11 +3,11 @@
 #include "tools/holdfast/client/json_access.hpp"
 #include "tools/holdfast/client/printable.hpp"
 #include "tools/holdfast/input/source_file.hpp"
+#include "tools/holdfast/output/names.hpp"
 #include "util/http_status.hpp"
 #include "util/limit_values.hpp"
 #include "util/unicode.hpp"
 #include "util/utf8.hpp"
-#include "util/uuid.hpp"
 
 #include <ostream>
 #include <utility>
@@ -35,8 +35,9 @@ const std::string& checked_segment(const std::string& name, const std::string& k
 }
 
 std::string machine_segment(const std::string& word) {
-  checked_segment(word, "machine", "give its name or UUID, as `holdfast machines list -F table` shows them");
-  return msg::is_uuid(word) || word.find(':') != std::string::npos ? word : "Name:" + word;
+  checked_segment(word, "machine",
+                  "give its name or UUID, as `holdfast machines list -F summary` shows them");
+  return machine_key(word);
 }
 
 /// The bytes stay as they are, as in `contents bundle`, so the result equals that of the uploaded template.
@@ -118,7 +119,8 @@ void run_render(const render_arguments& given, context& c) {
   if (http_status::is_error(response.status))
     throw failure{given.is_file() ? with_file_label(response, given.file_label()) : error_text(response)};
   const document result = parse_json(response.body, "the response");
-  if ((output.format_given && output.format != "text") || !(result.IsString() || result.IsArray()))
+  if ((output.format_given && output.format != "text" && output.format != "summary") ||
+      !(result.IsString() || result.IsArray()))
     c.print(result);
   else if (result.IsString())
     *c.out << string_of(result);
