@@ -5,7 +5,7 @@
 
 #include "actors/api/console/member_dialler.hpp"
 #include "actors/api/events/log_ring.hpp"
-#include "actors/api/http/write_book.hpp"
+#include "actors/serving/write_book.hpp"
 #include "actors/api/system/system_services.hpp"
 
 #include <map>

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "actors/api/fast/fast_path.hpp"
-#include "actors/api/http/write_book.hpp"
+#include "actors/serving/write_book.hpp"
 
 #include <string>
 #include <vector>

@@ -1,7 +1,7 @@
 #include "actors/api/forward/agent_exchange.hpp"
 
 #include "actors/api/forward/forward_rules.hpp"
-#include "actors/api/http/amended_exchange.hpp"
+#include "actors/serving/amended_exchange.hpp"
 #include "objects/model/model.hpp"
 
 #include <algorithm>

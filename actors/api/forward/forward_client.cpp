@@ -1,7 +1,7 @@
 // What is noted of a write that went to another member.
 #include "actors/api/forward/request_forwarder.hpp"
 
-#include "actors/api/http/write_book.hpp"
+#include "actors/serving/write_book.hpp"
 
 #include <charconv>
 

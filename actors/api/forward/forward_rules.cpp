@@ -1,7 +1,7 @@
 #include "actors/api/forward/forward_rules.hpp"
 
 #include "actors/api/http/agent_proxy.hpp"
-#include "actors/api/http/write_book.hpp"
+#include "actors/serving/write_book.hpp"
 #include "util/http_status.hpp"
 
 #include <algorithm>

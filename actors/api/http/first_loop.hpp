@@ -3,7 +3,7 @@
 
 #include "actors/api/http/deleted_files.hpp"
 #include "actors/api/http/services.hpp"
-#include "actors/api/http/write_book.hpp"
+#include "actors/serving/write_book.hpp"
 #include "actors/serving/change_hub.hpp"
 #include "actors/serving/file_client.hpp"
 #include "actors/serving/node_state.hpp"

@@ -1,7 +1,7 @@
 #include "actors/api/http/lenient_flags.hpp"
 
-#include "actors/api/http/amended_exchange.hpp"
 #include "actors/api/http/request_context.hpp"
+#include "actors/serving/amended_exchange.hpp"
 #include "util/values.hpp"
 
 #include <algorithm>

@@ -3,7 +3,7 @@
 #include "actors/api/http/first_loop.hpp"
 #include "actors/api/http/lenient_flags.hpp"
 #include "actors/api/http/repeat_mark.hpp"
-#include "actors/api/http/write_book.hpp"
+#include "actors/serving/write_book.hpp"
 #include "actors/runtime/clock.hpp"
 #include "actors/serving/wait_for_room.hpp"
 #include "actors/serving/work_pool.hpp"

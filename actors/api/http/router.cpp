@@ -3,7 +3,7 @@
 #include "actors/api/http/agent_proxy.hpp"
 #include "actors/api/http/first_loop.hpp"
 #include "actors/api/http/lenient_flags.hpp"
-#include "actors/api/http/write_book.hpp"
+#include "actors/serving/write_book.hpp"
 #include "actors/runtime/tasks.hpp"
 #include "util/log_line.hpp"
 

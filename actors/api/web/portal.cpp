@@ -1,6 +1,6 @@
 #include "actors/api/web/portal.hpp"
 
-#include "actors/api/http/amended_exchange.hpp"
+#include "actors/serving/amended_exchange.hpp"
 
 #include <utility>
 

@@ -2,7 +2,7 @@
 // Requirements: LOG-05.
 #include "actors/api/console/console_command.hpp"
 #include "actors/api/console/console_outlet.hpp"
-#include "actors/api/http/write_book.hpp"
+#include "actors/serving/write_book.hpp"
 #include "actors/runtime/message_recorder.hpp"
 
 #include <doctest/doctest.h>

@@ -1,4 +1,4 @@
-#include "actors/api/http/amended_exchange.hpp"
+#include "actors/serving/amended_exchange.hpp"
 
 #include <utility>
 

@@ -1,4 +1,4 @@
-#include "actors/api/http/write_book.hpp"
+#include "actors/serving/write_book.hpp"
 
 #include <algorithm>
 
