@@ -14,6 +14,7 @@
 #include "actors/protocol/health_json.hpp"
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/tasks.hpp"
+#include "actors/serving/port_metrics.hpp"
 #include "objects/bootstrap.hpp"
 #include "objects/keys/key_quota.hpp"
 #include "objects/model/model.hpp"
@@ -185,9 +186,12 @@ runtime::latency_buckets* api_instance::latencies_of(const net::http_head& head)
   if (!head.path.starts_with("/api/v3/") || head.path.starts_with("/api/v3/system/") ||
       head.wants_websocket || moves_content(head) || !head.header("prefer").empty())
     return nullptr;
-  if (shared_.node.role() == serving::role::passive && !answered_here(head))
-    return &system_.requests.forwarded;
-  return only_reads(head) ? &system_.requests.read : &system_.requests.write;
+  auto& port = serving::api_port_metrics;
+  const bool forwarded = shared_.node.role() == serving::role::passive && !answered_here(head);
+  if (forwarded && !head.peer_node.empty()) // refused: its sender tries another member
+    return nullptr;
+  auto& times = forwarded ? port.forwarded : head.peer_node.empty() ? port.direct : port.for_member;
+  return only_reads(head) ? &times.read : &times.write;
 }
 
 std::optional<error_body> api_instance::refusal_of(serving::decision how, const net::http_head& head) const {

@@ -5,6 +5,8 @@
 #include "actors/api/http/agent_proxy.hpp"
 #include "actors/api/web/page.hpp"
 #include "actors/api/web/portal.hpp"
+#include "actors/serving/amended_exchange.hpp"
+#include "actors/serving/port_metrics.hpp"
 
 namespace holdfast::api {
 
@@ -22,9 +24,24 @@ bool opens_session(const net::http_head& head) {
           (head.path.starts_with("/api/v3/users/") && head.path.ends_with("/token")));
 }
 
+/// The errors of probes and of system/ report the state of the cluster. A member counts what it forwards itself.
+bool is_counted(const net::http_head& head) {
+  return head.peer_node.empty() && head.path.starts_with("/api/v3/") && !head.path.starts_with("/api/v3/system/");
+}
+
+net::http_response count_response(const net::http_head&, net::http_response response, bool) {
+  // The 503 with which a standby names the active node is no fault of the server.
+  const bool misdirected = response.status == http_status::service_unavailable &&
+                           std::ranges::any_of(response.headers, [](const auto& one) { return one.first == "Location"; });
+  serving::api_port_metrics.count(misdirected ? http_status::bad_request : response.status);
+  return response;
+}
+
 net::http_response interrupted_response(const net::http_head& head) {
   auto response = to_response(only_reads(head) ? unavailable(head.method_name, "The API is restarting; try again")
                                                : outcome_unknown(head.method_name));
+  if (is_counted(head))
+    serving::api_port_metrics.count(response.status);
   return connected_to_agent_proxy(head) ? retried_by_agent(head, std::move(response)) : response;
 }
 
@@ -60,6 +77,8 @@ net::http_handler make_handler(std::shared_ptr<api_port> slot,
     for (const auto& [folder, handler] : extensions->folders)
       if (exchange->head().path.starts_with(folder) && only_reads(exchange->head()))
         co_return co_await handler(std::move(exchange));
+    if (is_counted(exchange->head()))
+      exchange = with_amended_responses(std::move(exchange), count_response);
     if (connected_to_agent_proxy(exchange->head()))
       exchange = adapted_to_agent(std::move(exchange), can_fail_over(slot->current().get()));
     auto own = browsers.page ? page_answer(exchange->head()) : std::nullopt;

@@ -1,6 +1,7 @@
 #include "actors/boot/boot_actor.hpp"
 
 #include "actors/runtime/task_actor.hpp"
+#include "actors/serving/port_metrics.hpp"
 #include "util/limit_values.hpp"
 #include "util/log_line.hpp"
 
@@ -52,6 +53,7 @@ private:
 };
 
 net::http_response boot_not_running() {
+  serving::boot_port_metrics.count(http_status::service_unavailable);
   return boot_error(http_status::service_unavailable,
                     "The boot actor of this member is not running; try again, or run holdfast doctor");
 }

@@ -1,6 +1,9 @@
 #include "actors/boot/boot_server.hpp"
 
+#include "actors/serving/amended_exchange.hpp"
 #include "actors/serving/metered_work.hpp"
+#include "actors/serving/port_metrics.hpp"
+#include "actors/serving/write_book.hpp"
 #include "crypto/digest.hpp"
 #include "net/http/http_client.hpp"
 #include "net/http/http_target.hpp"
@@ -98,6 +101,18 @@ net::http_response rendered_response(net::http_head head, const std::string& tex
   out.content_type = "text/plain; charset=utf-8";
   out.body = text.substr(plan.from, plan.length);
   return out;
+}
+
+/// Measures until the response begins, because the length of a download depends on its size and its client.
+response_amendment boot_measurement(std::shared_ptr<write_book> slowest) {
+  return [book = std::move(slowest), began_ns = steady_ns()](const net::http_head& head,
+                                                             net::http_response response, bool) {
+    const write_times times{0, began_ns, began_ns, steady_ns()};
+    serving::boot_port_metrics.count(response.status);
+    serving::boot_port_metrics.direct.read.add(std::chrono::nanoseconds(times.took_ns()));
+    book->note(times, "boot", head.path, net::without_port(head.peer));
+    return response;
+  };
 }
 
 } // namespace
@@ -269,6 +284,7 @@ boost::asio::awaitable<boot_server::boot_content> boot_server::entry_script(exch
     co_return script;
   } catch (const api_error& failure) {
     log_failure(head, failure.body());
+    serving::boot_port_metrics.count_error(failure.body().code); // the script has the status 200
     co_return script_that_reports(joined_messages(failure.body()));
   }
 }
@@ -395,6 +411,7 @@ void boot_server::log_failure(const net::http_head& head, const error_body& erro
 }
 
 runtime::task boot_server::handle(exchange_ptr exchange, bool on_api_port) {
+  exchange = with_amended_responses(std::move(exchange), boot_measurement(parts_.node.other_requests));
   const auto& head = exchange->head();
   auto refusal = refusal_for_role(head);
   if (!on_api_port)

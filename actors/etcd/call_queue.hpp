@@ -33,6 +33,8 @@ struct queued_call {
   call_lane lane = call_lane::renewal;
   share under_way; ///< counts it for its user
   runtime::clock::time_point arrived{};
+  std::int64_t planned_ns = 0; ///< when it was last evaluated or forwarded, by the steady clock
+  bool changed_keys = false;   ///< in its last evaluation
   runtime::watched_value<bool> changes;
 
   void set_error(const status& error);

@@ -1,5 +1,6 @@
 #include "actors/etcd/forwarder.hpp"
 
+#include "actors/etcd/call_records.hpp"
 #include "actors/etcd/etcd_actor.hpp"
 #include "actors/serving/member_client.hpp"
 #include "crypto/digest.hpp"
@@ -137,8 +138,11 @@ awaitable<bool> forwarder::send(const std::vector<call_ptr>& batch) {
   request.target = url->target;
   request.headers.emplace_back(key_header, key_in(*std::exchange(state, nullptr)));
   pb::Calls calls;
-  for (const auto& call : batch)
+  const auto now_ns = runtime::clock::now().time_since_epoch().count();
+  for (const auto& call : batch) {
     *calls.add_calls() = call->call;
+    call->planned_ns = now_ns;
+  }
   request.body = calls.SerializeAsString();
   request.cancel = std::make_shared<net::client_cancel>();
   const auto entry = flights_.insert(flights_.end(), {shared_.role.active_id(), request.cancel});
@@ -183,10 +187,12 @@ awaitable<bool> forwarder::take_results(const std::vector<call_ptr>& batch, cons
     } catch (const status&) { // it has been done, but its response is lost
       call->set_error(errors::timed_out);
     }
-    if (call->result.retry())
+    if (call->result.retry()) {
       again.push_back(call);
-    else
-      call->complete();
+      continue;
+    }
+    trace_call(shared_.parts.node, *call, true);
+    call->complete();
   }
   if (!again.empty())
     queue_.put_back(again, errors::no_leader);

@@ -1,5 +1,6 @@
 #include "actors/etcd/rpc.hpp"
 
+#include "actors/serving/port_metrics.hpp"
 #include "actors/serving/wait_for_room.hpp"
 #include "net/address.hpp"
 #include "util/ip_text.hpp"
@@ -170,7 +171,23 @@ status rpc::worded_for_retry(status error) const {
   return ends_watch ? status(code::unavailable, error.message.substr(known.size())) : error;
 }
 
+void rpc::measure(const status& result) const {
+  if (what != nullptr && (what->handler == service::health || what->handler == service::version))
+    return;
+  // A client has left, or is told to open its stream elsewhere.
+  const bool ended =
+      result.message == errors::stopped.text && (closed_ || (what != nullptr && what->streams()));
+  const bool full = result.message == errors::no_space.text; // a forwarded result has no kind
+  serving::etcd_port_metrics.count(ended  ? http_status::ok
+                                   : full ? http_status::insufficient_storage
+                                          : http_status_of(result.number));
+  if (latencies != nullptr)
+    latencies->add(runtime::clock::now() - began);
+}
+
 void rpc::finish(const status& result) {
+  if (!std::exchange(measured_, true)) // also if its client has given up: those calls are the slowest
+    measure(result);
   if (is_over())
     return;
   result_ = worded_for_retry(result);

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/etcd/methods.hpp"
+#include "actors/runtime/latency_buckets.hpp"
 #include "actors/runtime/tasks.hpp"
 #include "actors/runtime/watched_value.hpp"
 #include "etcd/limits.hpp"
@@ -59,6 +60,8 @@ public:
   call_headers headers;
   const method* what = nullptr; ///< null if the call was refused for its path
   pb::Credentials credentials;
+  const runtime::clock::time_point began = runtime::clock::now();
+  runtime::latency_buckets* latencies = nullptr; ///< gets its duration; null for streams and logins
 
   /// Sets `what` and `credentials` from the headers. Throws status.
   void route();
@@ -109,6 +112,7 @@ private:
   /// Of the first message; 0 if that is not known.
   [[nodiscard]] std::size_t announced_size() const;
   [[nodiscard]] status worded_for_retry(status error) const;
+  void measure(const status& result) const;
 
   /// The actor has used up the input.
   virtual void request_input() = 0;
@@ -131,6 +135,7 @@ private:
   bool input_ended_ = false;
   bool responded_ = false;
   bool closed_ = false;
+  bool measured_ = false;
 };
 using rpc_ptr = std::shared_ptr<rpc>;
 

@@ -1,5 +1,6 @@
 #include "actors/etcd/sequencer.hpp"
 
+#include "actors/etcd/call_records.hpp"
 #include "actors/etcd/plantable.hpp"
 #include "actors/etcd/space_share.hpp"
 #include "etcd/execute.hpp"
@@ -213,6 +214,7 @@ runtime::task sequencer::evaluate(const store_state& state, keyspace& keys, queu
     keys.roll_back(before);
     call.set_error(errors::out_of_memory);
   }
+  call.changed_keys = keys.save().steps != before.steps || keys.head != before.head;
   call.result.set_cluster_id(keys.head.cluster_id);
   call.result.set_revision(keys.head.revision);
 }
@@ -235,7 +237,9 @@ awaitable<sequencer::outcome> sequencer::run_batch(state_ptr state, std::vector<
     batch.push_back(call);
     renewals_.apply(maintenance_->timers, state->keys); // it may ask for the time that is left
     co_await evaluate(*state, keys, *call, maintenance_->timers, batch_worker_);
-    if (runtime::clock::now() >= until)
+    const auto evaluated = runtime::clock::now();
+    call->planned_ns = evaluated.time_since_epoch().count();
+    if (evaluated >= until)
       break;
   }
   if (batch.empty() && !keys.has_changes())
@@ -244,8 +248,11 @@ awaitable<sequencer::outcome> sequencer::run_batch(state_ptr state, std::vector<
   const auto written = co_await commit(keys);
   if (written.status == msg::write_status::applied) {
     maintenance_->timers.follow(keys, runtime::clock::now());
-    for (const auto& call : batch)
+    for (const auto& call : batch) {
+      call->result.set_index(call->changed_keys ? written.index : 0);
+      trace_call(shared_.parts.node, *call, false);
       call->complete();
+    }
     co_return outcome::committed;
   }
   if (written.status == msg::write_status::unknown) {

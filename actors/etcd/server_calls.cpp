@@ -1,8 +1,11 @@
 // How the server answers each kind of call.
 #include "actors/etcd/server.hpp"
 
+#include "actors/etcd/call_records.hpp"
 #include "actors/etcd/member_info.hpp"
 #include "actors/etcd/plantable.hpp"
+#include "actors/serving/port_metrics.hpp"
+#include "actors/serving/write_book.hpp"
 #include "etcd/execute.hpp"
 #include "etcd/import.hpp"
 
@@ -121,9 +124,16 @@ runtime::task server::serve_keyspace(const rpc_ptr& call, const account& who) {
   auto bytes = co_await call->sole_message();
   const auto queued = co_await parse(call, who, std::move(bytes));
   const auto kind = classify(queued->call.request());
+  const bool writes = is_write(queued->call.request());
+  auto& times = serving::etcd_port_metrics.direct;
+  call->latencies = writes ? &times.write : &times.read;
+  if (!writes)
+    shared_.parts.node.writes->count_read();
   if (kind == request_class::serializable_read ||
-      (kind == request_class::linearizable_read && !shared_.role.follows_in_pair()))
-    co_return co_await serve_read(*call, queued->call.request(), kind);
+      (kind == request_class::linearizable_read && !shared_.role.follows_in_pair())) {
+    co_await serve_read(*call, queued->call.request(), kind);
+    co_return trace_call(shared_.parts.node, *queued, false);
+  }
   queue_.push(queued);
   co_await send_result(*call, queued);
 }

@@ -18,6 +18,11 @@ public:
                  std::function<boost::asio::awaitable<std::string>()> next) override {
     return inner_->respond_stream(amend_(head(), std::move(response), true), length, std::move(next));
   }
+  boost::asio::awaitable<void>
+  respond_parts(net::http_response response, std::uint64_t length,
+                std::function<boost::asio::awaitable<net::body_part>()> next) override {
+    return inner_->respond_parts(amend_(head(), std::move(response), true), length, std::move(next));
+  }
 
   [[nodiscard]] const net::http_head& head() const override { return inner_->head(); }
   [[nodiscard]] boost::asio::any_io_executor executor() override { return inner_->executor(); }

@@ -10,6 +10,10 @@
 #include "objects/model/server_facts.hpp"
 #include "store/ha_state.hpp"
 
+namespace holdfast::api {
+class write_book;
+}
+
 namespace holdfast::serving {
 
 /// Copies see the same values. No member is null, but `routing` and `place` may hold null while the daemon starts.
@@ -20,6 +24,10 @@ struct node_state {
   msg::apply_gate_ptr gate;
   msg::view_slot_ptr store;
   api::server_facts server; ///< without what follows from `settings`
+  // What the ports record for `holdfast trace`.
+  std::shared_ptr<api::write_book> writes;
+  std::shared_ptr<api::write_book>
+      other_requests; ///< etcd and boot requests without a log entry; their index is 0
 
   [[nodiscard]] serving::role role() const {
     return serving_role(routing->get().get(), place->get().get(), gate->bar());

@@ -55,6 +55,13 @@ void write_book::keep_if_slow(const noted_write& write) {
   auto& kept = periods_.back().slowest;
   if (kept.size() == slowest_kept && !took_longer(&write, &kept.back()))
     return;
+  // The etcd calls of a batch share one log entry, and would fill the list.
+  const auto same = std::ranges::find(kept, write.times.index, [](const noted_write& one) { return one.times.index; });
+  if (write.times.index != 0 && same != kept.end()) {
+    if (!took_longer(&write, &*same))
+      return;
+    kept.erase(same);
+  }
   const auto place =
       std::ranges::find_if(kept, [&](const noted_write& other) { return took_longer(&write, &other); });
   kept.insert(place, write)->marks = directory_->marks().of(write.times.index);

@@ -50,6 +50,13 @@ public:
 
   void note(const write_times& times, std::string_view method, std::string_view path,
             std::string_view principal);
+  /// Forgets the noted writes, and keeps the counters.
+  void reset(runtime::directory_ptr directory) {
+    directory_ = std::move(directory);
+    last_.clear();
+    noted_ = 0;
+    periods_.clear();
+  }
   void count_read(std::uint64_t reads = 1) { reads_ += reads; }
 
   [[nodiscard]] std::uint64_t reads() const { return reads_; }

@@ -170,7 +170,8 @@ private:
   std::shared_ptr<runtime::published<msg::cluster_snapshot_ptr>> cluster_snapshot_ =
       std::make_shared<runtime::published<msg::cluster_snapshot_ptr>>();
   std::shared_ptr<cluster::life_memory> life_memory_ = std::make_shared<cluster::life_memory>();
-  serving::node_state serving_{routing_, place_, ha_state_, gate_, feed_->local_view, {}};
+  serving::node_state serving_{routing_, place_, ha_state_, gate_, feed_->local_view, {},
+                               std::make_shared<api::write_book>(directory_), std::make_shared<api::write_book>(directory_)};
   std::shared_ptr<api::log_ring> ring_ = std::make_shared<api::log_ring>();
   std::shared_ptr<api::api_listener> listener_;
   std::shared_ptr<api::boot_listener> boot_listener_; ///< null without --boot-port

@@ -3,6 +3,7 @@
 
 #include "actors/runtime/message_recorder.hpp"
 #include "util/json_text.hpp"
+#include "util/utf8_repair.hpp"
 
 #include <fmt/format.h>
 
@@ -34,7 +35,7 @@ std::string noted_write_json(std::uint64_t id, const noted_write& write, const w
       .number("Id", id)
       .number("Index", write.times.index)
       .text("Method", write.method)
-      .text("Path", write.path)
+      .text("Path", msg::as_utf8(write.path))
       .text("Principal", write.principal)
       .raw("AtUs", wall.us(write.times.received_ns))
       .raw("TookUs", std::to_string(write.times.took_ns() / 1000))
@@ -73,6 +74,8 @@ void console_session::trace_slowest(const console_command& command) {
   const wall_times wall;
   for (const auto* write : with_.writes.slowest(steady_ns()))
     out_.send("write", noted_write_json(command.id, *write, wall));
+  for (const auto* request : with_.system.shared.node.other_requests->slowest(steady_ns()))
+    out_.send("request", noted_write_json(command.id, *request, wall));
 }
 
 /// Empty, or why not.

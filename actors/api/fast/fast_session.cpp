@@ -2,6 +2,7 @@
 
 #include "actors/api/fast/loop_turns.hpp"
 #include "actors/runtime/clock.hpp"
+#include "actors/serving/port_metrics.hpp"
 
 #include <cassert>
 #include <utility>
@@ -67,6 +68,7 @@ fast_path::session::answer(const std::shared_ptr<net::http_exchange>& exchange, 
   } catch (const std::exception& failure) {
     out = log_handler_failure(head, failure);
   }
+  serving::api_port_metrics.count(out->status);
   note(ctx, arrived);
   co_return out;
 }
@@ -75,7 +77,7 @@ void fast_path::session::note(const request_context& ctx, std::chrono::steady_cl
   const auto now = runtime::clock::now();
   const auto& head = ctx.head();
   const bool reads = head.method == net::http_method::get;
-  auto& times = of_.first_.requests;
+  auto& times = serving::api_port_metrics.direct;
   (reads ? times.read : times.write).add(now - arrived);
   ++answered_;
   reads_ += reads ? 1 : 0;

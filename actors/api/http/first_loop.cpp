@@ -15,8 +15,10 @@ first_loop_services::first_loop_services(store_client& loop_store, file_client& 
                                          const serving::node_state& state, runtime::directory_ptr actors,
                                          std::function<msg::log_time()> clock)
     : services(loop_store, *state.gate, std::move(clock)), node(state), files(file_store),
-      instance(net::random_text(16)), writes(std::move(actors)),
-      indexes(std::make_shared<value_indexes>(msg::budgets().filter_indexes)) {}
+      instance(net::random_text(16)), writes(*state.writes),
+      indexes(std::make_shared<value_indexes>(msg::budgets().filter_indexes)) {
+  writes.reset(std::move(actors)); // a join replaces the log, and its indexes then name other writes
+}
 
 error_body still_starting(const net::http_head& head) {
   auto refusal = unavailable(head.method_name, "Not serving: " + std::string(serving::starting_reason));

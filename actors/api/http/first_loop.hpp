@@ -3,11 +3,11 @@
 
 #include "actors/api/http/deleted_files.hpp"
 #include "actors/api/http/services.hpp"
-#include "actors/serving/write_book.hpp"
 #include "actors/serving/change_hub.hpp"
 #include "actors/serving/file_client.hpp"
 #include "actors/serving/node_state.hpp"
 #include "actors/serving/work_pool.hpp"
+#include "actors/serving/write_book.hpp"
 #include "net/http/byte_budget.hpp"
 #include "objects/error_body.hpp"
 #include "util/memory_budgets.hpp"
@@ -68,7 +68,7 @@ public:
   std::string instance; ///< random for each run of the actor
   change_hub changes;
   client_memory memory;
-  write_book writes;
+  write_book& writes;
   deleted_file_times deleted_files;
   const std::shared_ptr<value_indexes> indexes; ///< of list filters
   /// Grows whenever permissions may have changed, before that write gets its response. Any thread.

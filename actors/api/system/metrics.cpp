@@ -323,8 +323,8 @@ std::string metrics_text(const metrics_input& input) {
   out.single("holdfast_resident_bytes", "gauge", "Resident memory of the process.", input.resident_bytes);
   const member_labels labels(input.status ? &*input.status : nullptr, input.figures);
   write_process_metrics(out);
-  if (input.requests != nullptr)
-    write_node_metrics(out, input.figures, *input.requests);
+  write_node_metrics(out, input.figures);
+  write_port_metrics(out);
   if (input.status) {
     write_consensus(out, *input.status);
     if (!input.status->services.empty())

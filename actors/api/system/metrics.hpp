@@ -36,7 +36,6 @@ struct metrics_input {
   const msg::object_view* view = nullptr;
   std::uint64_t resident_bytes = 0;
   node_figures figures;
-  const request_times* requests = nullptr;
 };
 
 [[nodiscard]] std::string metrics_text(const metrics_input& input);

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <cstdio>
 #include <initializer_list>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -27,6 +28,9 @@ public:
   }
   using label = std::pair<std::string_view, std::string_view>;
   void value(std::string_view name, std::initializer_list<label> labels, std::string_view number) {
+    sample(name, {labels.begin(), labels.size()}, number);
+  }
+  void sample(std::string_view name, std::span<const label> labels, std::string_view number) {
     out_ += name;
     char before = '{';
     for (const auto& [label_name, content] : labels) {

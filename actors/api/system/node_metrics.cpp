@@ -1,5 +1,6 @@
 #include "actors/api/system/node_metrics.hpp"
 
+#include "actors/serving/port_metrics.hpp"
 #include "util/wall_clock.hpp"
 
 #include <sys/resource.h>
@@ -23,28 +24,22 @@ std::string seconds_of_us(std::uint64_t us) {
   return seconds(us * 1000);
 }
 
-/// `kind` may be empty.
-void write_latencies(text_writer& out, const std::string& name, std::string_view kind,
-                     const runtime::latency_buckets::snapshot& seen) {
+/// One histogram, which is the sum of `seen` and `more`.
+void write_latencies(text_writer& out, const std::string& name, std::vector<text_writer::label> labels,
+                     const runtime::latency_buckets::snapshot& seen, const runtime::latency_buckets::snapshot& more = {}) {
   const auto& bounds = runtime::latency_buckets::bounds_us;
   std::uint64_t count = 0;
   for (std::size_t at = 0; at < seen.counts.size(); ++at) {
-    count += seen.counts[at];
+    count += seen.counts[at] + more.counts[at];
     auto bound = at < bounds.size() ? seconds_of_us(bounds[at]) : "+Inf";
     bound.erase(bound.find_last_not_of('0') + 1); // as Prometheus writes it: queries compare the text
     bound.erase(bound.find_last_not_of('.') + 1);
-    if (kind.empty())
-      out.value(name + "_bucket", "le", bound, std::to_string(count));
-    else
-      out.value(name + "_bucket", {{"kind", kind}, {"le", bound}}, std::to_string(count));
+    labels.emplace_back("le", bound);
+    out.sample(name + "_bucket", labels, std::to_string(count));
+    labels.pop_back();
   }
-  for (const auto& [ending, total] :
-       {std::pair{"_sum", seconds_of_us(seen.sum_us)}, std::pair{"_count", std::to_string(count)}}) {
-    if (kind.empty())
-      out.value(name + ending, {}, total);
-    else
-      out.value(name + ending, "kind", kind, total);
-  }
+  out.sample(name + "_sum", labels, seconds_of_us(seen.sum_us + more.sum_us));
+  out.sample(name + "_count", labels, std::to_string(count));
 }
 
 std::uint64_t open_descriptors() {
@@ -79,7 +74,7 @@ std::string member_labels::member(const std::string& id) const {
   return found == labels_.end() ? id : found->second;
 }
 
-void write_node_metrics(text_writer& out, const node_figures& figures, const request_times& requests) {
+void write_node_metrics(text_writer& out, const node_figures& figures) {
   out.head("holdfast_build_info", "gauge", "Running version, installed version and log format.");
   out.value("holdfast_build_info",
             {{"version", HOLDFAST_VERSION},
@@ -94,12 +89,34 @@ void write_node_metrics(text_writer& out, const node_figures& figures, const req
   out.single("holdfast_data_bytes", "gauge", "Memory of the stored data and its indexes.", use.data);
   out.single("holdfast_data_limit_bytes", "gauge", "Growth of the stored data beyond this is refused.", use.limit);
   out.head("holdfast_wal_sync_seconds", "histogram", "Syncs of the log.");
-  write_latencies(out, "holdfast_wal_sync_seconds", "", figures.syncs);
-  const std::string name = "holdfast_request_seconds";
-  out.head(name, "histogram", "Requests for objects, without streams, long polls and files.");
-  write_latencies(out, name, "read", requests.read.take());
-  write_latencies(out, name, "write", requests.write.take());
-  write_latencies(out, name, "forwarded", requests.forwarded.take());
+  write_latencies(out, "holdfast_wal_sync_seconds", {}, figures.syncs);
+}
+
+void write_port_metrics(text_writer& out) {
+  const auto& own = serving::api_port_metrics;
+  std::string name = "holdfast_request_seconds";
+  out.head(name, "histogram", "Requests for objects on the API port, without streams, long polls and files.");
+  write_latencies(out, name, {{"kind", "read"}}, own.direct.read.take(), own.for_member.read.take());
+  write_latencies(out, name, {{"kind", "write"}}, own.direct.write.take(), own.for_member.write.take());
+  write_latencies(out, name, {{"kind", "forwarded"}}, own.forwarded.read.take(), own.forwarded.write.take());
+  const std::array ports{&serving::api_port_metrics, &serving::etcd_port_metrics, &serving::boot_port_metrics};
+  name = "holdfast_port_request_seconds";
+  out.head(name, "histogram", "Latency for this member's clients, without streams, long polls and file transfers.");
+  for (const auto* port : ports) {
+    write_latencies(out, name, {{"port", port->name}, {"kind", "read"}}, port->direct.read.take(), port->forwarded.read.take());
+    if (port != &serving::boot_port_metrics)
+      write_latencies(out, name, {{"port", port->name}, {"kind", "write"}}, port->direct.write.take(), port->forwarded.write.take());
+  }
+  name = "holdfast_port_requests_total";
+  out.head(name, "counter", "Requests of this member's clients, without health probes and cluster administration.");
+  for (const auto* port : ports)
+    out.value(name, "port", port->name, std::to_string(port->requests.load()));
+  name = "holdfast_port_errors_total";
+  out.head(name, "counter", "Those requests that ended in an error, by who caused it.");
+  for (const auto* port : ports) {
+    out.value(name, {{"port", port->name}, {"fault", "client"}}, std::to_string(port->client_errors.load()));
+    out.value(name, {{"port", port->name}, {"fault", "server"}}, std::to_string(port->server_errors.load()));
+  }
 }
 
 void write_member_metrics(text_writer& out, const msg::consensus_status& status,

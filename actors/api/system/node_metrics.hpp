@@ -27,13 +27,6 @@ struct node_figures {
   space::report space_use{};
 };
 
-/// How long requests took, from their head to the end of their answer.
-struct request_times {
-  runtime::latency_buckets read;
-  runtime::latency_buckets write;
-  runtime::latency_buckets forwarded; ///< passed on to the active member
-};
-
 /// What the fast path has done in this life of the API.
 struct fast_figures {
   std::vector<std::uint64_t> answered; ///< by request loop; a further one tells within a second
@@ -54,7 +47,9 @@ private:
 };
 
 /// Pure.
-void write_node_metrics(text_writer& out, const node_figures& figures, const request_times& requests);
+void write_node_metrics(text_writer& out, const node_figures& figures);
+/// Reads serving/port_metrics.hpp.
+void write_port_metrics(text_writer& out);
 /// Pure.
 void write_member_metrics(text_writer& out, const msg::consensus_status& status, const member_labels& labels);
 /// Pure.

@@ -96,7 +96,6 @@ awaitable<std::string> collect_metrics(system_services& with) {
   input.auth = with.auth.stats();
   input.resident_bytes = resident_bytes();
   input.figures = with.node.figures();
-  input.requests = &with.requests;
   auto text = metrics_text(input);
   for (const auto& more : with.more_metrics)
     if (view)

@@ -15,7 +15,6 @@ struct system_services {
   api_auth& auth;
   node_client& node;
   actor_rates rates{};
-  request_times requests{};
   std::function<fast_figures()> fast{}; ///< may be empty
   bool default_password = false;        ///< the default password was in use at the last look
   std::string certificate_read{};       ///< PEM of the certificate that ends at the next one

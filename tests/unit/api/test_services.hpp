@@ -9,12 +9,15 @@ namespace holdfast::api::test {
 inline serving::node_state standalone_node() {
   const auto settings = std::make_shared<runtime::published<msg::ha_state_ptr>>();
   settings->set(std::make_shared<const msg::ha_state>());
+  const auto directory = std::make_shared<runtime::actor_directory>();
   return {std::make_shared<runtime::watched_value<msg::routing_view_ptr>>(),
           std::make_shared<runtime::watched_value<msg::standby_place_ptr>>(),
           settings,
           std::make_shared<msg::apply_gate>(),
           std::make_shared<msg::view_slot>(),
-          {}};
+          {},
+          std::make_shared<write_book>(directory),
+          std::make_shared<write_book>(directory)};
 }
 
 /// A base class, so that it is constructed before the services that refer to it.

@@ -13,7 +13,8 @@ function trace(state, index) {
   command({Do: 'trace', ...index ? {Write: Number(index)} : {Slow: true}}, line => {
     if (line.Kind === 'refused') state.error = line.Why;
     else if (line.Kind !== 'done') lines.push(line);
-    else if (!line.Cut) Object.assign(state, {error: '', writes: lines.filter(one => one.Kind === 'write'), marks: lines.filter(one => one.Kind === 'mark')});
+    else if (!line.Cut) Object.assign(state, {error: '', writes: lines.filter(one => one.Kind === 'write'), marks: lines.filter(one => one.Kind === 'mark'),
+      requests: lines.filter(one => one.Kind === 'request')});
   });
 }
 
@@ -43,6 +44,18 @@ function oneWrite(state, index) {
     ], marks));
 }
 
+const REQUEST_COLUMNS = [
+  {title: 'Took', number: true, cell: one => micros(one.TookUs)},
+  {title: 'Time', cell: one => clock(one.AtUs / 1000)},
+  {title: 'Received by', cell: one => one.Name},
+  {title: 'By', cell: one => one.Principal},
+  {title: 'Request', long: true, cell: one => h('code', `${one.Method} ${one.Path}`)},
+];
+const slowestOf = lines => [...lines ?? []].sort((a, b) => b.TookUs - a.TookUs).slice(0, 32);
+
+const slowRequests = state => section('The slowest etcd and boot requests that wrote nothing', null,
+  table('Slowest requests', REQUEST_COLUMNS, slowestOf(state.requests)));
+
 function slowWrites(state) {
   const onsubmit = event => {
     event.preventDefault();
@@ -56,17 +69,14 @@ function slowWrites(state) {
     h('button', {onclick: () => trace(state)}, 'Refresh')],
   problem(state.error), table('Slowest writes', [
     {title: 'Index', cell: one => link(one.Index, 'writes', one.Index)},
-    {title: 'Took', number: true, cell: one => micros(one.TookUs)},
-    {title: 'Time', cell: one => clock(one.AtUs / 1000)},
-    {title: 'Received by', cell: one => one.Name},
-    {title: 'By', cell: one => one.Principal},
-    {title: 'Request', long: true, cell: one => h('code', `${one.Method} ${one.Path}`)},
-  ], [...state.writes ?? []].sort((a, b) => b.TookUs - a.TookUs).slice(0, 32), {none: state.writes ? 'No client has written in the last hour.' : 'Loading…'}));
+    ...REQUEST_COLUMNS,
+  ], slowestOf(state.writes), {none: state.writes ? 'No client has written in the last hour.' : 'Loading…'}));
 }
 
 export const writes = {
   title: 'Writes',
   enter: (state, [index]) => (model.hello.MayControl || index) && trace(state, index),
   draw: (state, [index]) => (index ? oneWrite(state, index)
-    : [h('div.charts', ['writes', 'p99', 'p50', 'sync'].map(name => chart(CHARTS[name]))), model.hello.MayControl && slowWrites(state)]),
+    : [h('div.charts', ['writes', 'p99', 'p50', 'sync'].map(name => chart(CHARTS[name]))), model.hello.MayControl && slowWrites(state),
+      !!state.requests?.length && slowRequests(state)]),
 };

@@ -59,6 +59,26 @@ screen inside_write(const scene& now, const row& chosen) {
 
 } // namespace
 
+screen slow_requests(const model& seen, std::vector<line_ptr> requests, int width) {
+  constexpr std::size_t most_shown = 32;
+  if (requests.empty())
+    return {};
+  std::ranges::stable_sort(requests, std::greater{}, [](const line_ptr& told) { return told->whole("TookUs"); });
+  requests.resize(std::min(requests.size(), most_shown));
+  table list{{{"TOOK"}, {"WHEN", holds::number, 1}, {"MEMBER", holds::word, 2}, {"CLIENT", holds::word, 3},
+              {"REQUEST", holds::sentence}}, {}, ""};
+  for (const auto& told : requests)
+    list.rows.push_back({"", told->text("Node"), told,
+                         {number_cell(told->number("TookUs"), as_micros),
+                          {as_moment(told->whole("AtUs") / 1000, seen.now_ms())},
+                          {seen.name_of(told->text("Node"))},
+                          {told->text("Principal")},
+                          {told->text("Method") + " " + told->text("Path")}}});
+  screen out{rule("etcd and boot requests that wrote nothing", width)};
+  append(out, lay_out(list, nullptr, width, static_cast<int>(list.rows.size()) + 1));
+  return out;
+}
+
 const view writes_view{"writes",   "Writes",     "Enter details", "t probe",
                        write_list, below_writes, inside_write,    6};
 
