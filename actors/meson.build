@@ -2,7 +2,7 @@
 #   NAME_sources
 #   NAME_faulty_sources  optional: files that holdfastd-unsafe compiles again with planted faults
 #   NAME_needs           optional: further dependencies
-foreach name : ['runtime', 'protocol', 'serving', 'node', 'consensus', 'replay', 'peer', 'vip', 'checkup', 'health', 'cluster',
+foreach name : ['runtime', 'protocol', 'audit', 'serving', 'node', 'consensus', 'replay', 'peer', 'vip', 'checkup', 'health', 'cluster',
                 'rotation', 'transfer', 'standby', 'boot', 'etcd']
   subdir(name)
   needs = [get_variable(name + '_needs', []), get_variable('runtime_dep', []), messages_dep, net_dep, caf_dep]

@@ -34,6 +34,7 @@ AREAS = {
     "actors/api/rebar/render": "clients/render cli/render_cli boot/boot_rendering provisioning/ previous/old_templates",
     "actors/api/system": "cluster/status cli/ha_verbs monitoring/monitoring hosts/readiness",
     "actors/api/web": "monitoring/page.py",
+    "actors/audit": "monitoring/",
     "actors/boot": "boot/ provisioning/ services/first_boot actors/ports",
     "actors/checkup": "monitoring/ hosts/",
     "actors/cluster": "cluster/",

@@ -2,6 +2,7 @@
 // others, so they survive a change of role. Event loop only.
 #pragma once
 
+#include "actors/audit/rules.hpp"
 #include "actors/etcd/member_role.hpp"
 #include "actors/etcd/rpc.hpp"
 #include "actors/serving/round_robin.hpp"
@@ -33,8 +34,9 @@ struct queued_call {
   call_lane lane = call_lane::renewal;
   share under_way; ///< counts it for its user
   runtime::clock::time_point arrived{};
-  std::int64_t planned_ns = 0; ///< when it was last evaluated or forwarded, by the steady clock
-  bool changed_keys = false;   ///< in its last evaluation
+  std::int64_t planned_ns = 0;        ///< when it was last evaluated or forwarded, by the steady clock
+  bool changed_keys = false;          ///< in its last evaluation
+  std::vector<audit::change> audited; ///< the same; empty without --audit-writes
   runtime::watched_value<bool> changes;
 
   void set_error(const status& error);

@@ -3,6 +3,8 @@
 #include "actors/serving/write_book.hpp"
 #include "etcd/validate.hpp"
 
+#include <fmt/format.h>
+
 namespace holdfast::etcd {
 
 namespace {
@@ -44,6 +46,26 @@ std::pair<std::string_view, std::string_view> summary_of(const pb::Request& requ
   }
 }
 
+audit::change deletion_of(const pb::DeleteRangeRequest& range) {
+  if (range.range_end().empty())
+    return {audit::category::writes, "delete", "etcd/" + range.key()};
+  return {audit::category::writes, "delete-range", "etcd/" + range.key() + " to " + range.range_end()};
+}
+
+/// Only the branches that ran.
+void add_txn_changes(std::vector<audit::change>& out, const pb::TxnRequest& txn,
+                     const pb::TxnResponse& response) {
+  const auto& ran = response.succeeded() ? txn.success() : txn.failure();
+  for (int at = 0; at < std::min(ran.size(), response.responses_size()); ++at) {
+    if (ran[at].has_request_put())
+      out.push_back({audit::category::writes, "put", "etcd/" + ran[at].request_put().key()});
+    else if (ran[at].has_request_txn())
+      add_txn_changes(out, ran[at].request_txn(), response.responses(at).response_txn());
+    else if (response.responses(at).response_delete_range().deleted() != 0)
+      out.push_back(deletion_of(ran[at].request_delete_range()));
+  }
+}
+
 } // namespace
 
 bool is_write(const pb::Request& request) {
@@ -61,6 +83,40 @@ void trace_call(const serving::node_state& node, const queued_call& call, bool s
   (index != 0 ? node.writes : node.other_requests)
       ->note({index, began.time_since_epoch().count(), call.planned_ns, api::steady_ns(), sent_on}, name, key,
              call.user);
+}
+
+std::vector<audit::change> audited_changes(const pb::Request& request,
+                                           const google::protobuf::Message& response) {
+  constexpr auto group = audit::category::writes;
+  const auto lease = [](std::int64_t id) {
+    return fmt::format("etcd-leases/{:016x}", id);
+  }; // as etcdctl prints it
+  std::vector<audit::change> out;
+  if (request.has_put())
+    out.push_back({group, "put", "etcd/" + request.put().key()});
+  else if (request.has_delete_range())
+    out.push_back(deletion_of(request.delete_range()));
+  else if (request.has_txn())
+    add_txn_changes(out, request.txn(), dynamic_cast<const pb::TxnResponse&>(response));
+  else if (request.has_lease_grant())
+    out.push_back({group, "create", lease(dynamic_cast<const pb::LeaseResponse&>(response).id())});
+  else if (request.has_lease_revoke())
+    out.push_back({group, "delete", lease(request.lease_revoke().id())});
+  else if (request.has_compact())
+    out.push_back({group, "delete", "etcd-history/" + std::to_string(request.compact().revision())});
+  return out;
+}
+
+audit::entry audit_entry_of(const queued_call& call, bool committed) {
+  const auto [name, key] = summary_of(call.call.request());
+  audit::entry out{call.user, call.client ? call.client->origin->peer : call.call.client(), std::string(name),
+                   call.audited};
+  if (committed)
+    out.result = audit::outcome::done;
+  else
+    out.changes.push_back({audit::category::writes, "write", key.empty() ? "" : "etcd/" + std::string(key)});
+  out.index = call.result.index();
+  return out;
 }
 
 } // namespace holdfast::etcd

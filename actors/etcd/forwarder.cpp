@@ -140,6 +140,8 @@ awaitable<bool> forwarder::send(const std::vector<call_ptr>& batch) {
   pb::Calls calls;
   const auto now_ns = runtime::clock::now().time_since_epoch().count();
   for (const auto& call : batch) {
+    if (call->client)
+      call->call.set_client(call->client->origin->peer);
     *calls.add_calls() = call->call;
     call->planned_ns = now_ns;
   }

@@ -1,5 +1,6 @@
 #include "actors/etcd/sequencer.hpp"
 
+#include "actors/audit/trail.hpp"
 #include "actors/etcd/call_records.hpp"
 #include "actors/etcd/plantable.hpp"
 #include "actors/etcd/space_share.hpp"
@@ -199,8 +200,10 @@ runtime::task sequencer::evaluate(const store_state& state, keyspace& keys, queu
     call.result.Clear();
     const std::function<void()> work = [&] {
       keys.roll_back(before);
-      call.result.set_response(encode(*execute(keys, request, from),
-                                      call.call.json() ? encoding::json : encoding::grpc,
+      const auto response = execute(keys, request, from);
+      if (audit::records_writes())
+        call.audited = audited_changes(request, *response);
+      call.result.set_response(encode(*response, call.call.json() ? encoding::json : encoding::grpc,
                                       request.has_lease_keep_alive()));
     };
     co_await compute_on(worker, urgent_work, sequencer_name, work);
@@ -250,6 +253,8 @@ awaitable<sequencer::outcome> sequencer::run_batch(state_ptr state, std::vector<
     maintenance_->timers.follow(keys, runtime::clock::now());
     for (const auto& call : batch) {
       call->result.set_index(call->changed_keys ? written.index : 0);
+      if (call->changed_keys && !call->audited.empty())
+        audit::record(audit_entry_of(*call, true));
       trace_call(shared_.parts.node, *call, false);
       call->complete();
     }

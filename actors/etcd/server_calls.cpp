@@ -1,6 +1,7 @@
 // How the server answers each kind of call.
 #include "actors/etcd/server.hpp"
 
+#include "actors/audit/trail.hpp"
 #include "actors/etcd/call_records.hpp"
 #include "actors/etcd/member_info.hpp"
 #include "actors/etcd/plantable.hpp"
@@ -134,8 +135,18 @@ runtime::task server::serve_keyspace(const rpc_ptr& call, const account& who) {
     co_await serve_read(*call, queued->call.request(), kind);
     co_return trace_call(shared_.parts.node, *queued, false);
   }
-  queue_.push(queued);
-  co_await send_result(*call, queued);
+  // The sequencer records what it commits. Only this member sees every way in which the call can fail.
+  audit::pending_entry failure(writes && audit::records_writes() ? audit_entry_of(*queued, false)
+                                                                 : audit::entry());
+  try {
+    queue_.push(queued);
+    co_await send_result(*call, queued);
+    failure.what.changes.clear();
+  } catch (const status& error) {
+    if (error.kind != error_kind::outcome_unknown)
+      failure.what.result = audit::outcome::not_done;
+    throw;
+  }
 }
 
 runtime::task server::serve_read(rpc& call, const pb::Request& request, request_class kind) {
@@ -215,6 +226,11 @@ runtime::task server::serve_login(rpc& call) {
   pb::AuthenticateResponse response;
   auto issuing = shared_.accounts.issue_token(shared_.parts, state, request, call.origin->peer);
   auto token = co_await std::move(issuing);
+  audit::record({request.name(),
+                 call.origin->peer,
+                 "etcd Authenticate",
+                 {audit::change{audit::category::tokens, "issue"}},
+                 audit::outcome::done});
   response.set_token(std::move(token));
   set_header(state->keys.head, shared_.role.member_id(), *response.mutable_header());
   send_message(call, response);

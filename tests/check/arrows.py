@@ -65,7 +65,7 @@ def allowed(source, dest):
         return True
     if source == "actors/runtime":
         return dest == "messages"
-    if source in PORTS and dest == "actors/serving":
+    if source in PORTS and dest in ("actors/serving", "actors/audit"):
         return True
     if source.startswith("actors/"):
         return dest in ("messages", "actors/runtime", "actors/protocol", "net")

@@ -34,6 +34,8 @@ struct settings : cluster::ha_options {
   std::uint16_t boot_port = 0;    ///< 0: boot files are not served
   std::uint16_t metrics_port = 0; ///< of metrics without a password; 0: there are none
   bool log_json = false;
+  bool audit_writes = false;
+  std::uint32_t audit_rate = 100; ///< lines per second
   bool supervised = false; ///< it is started again whenever it ends
 
   bool no_ui = false;    ///< the web page is not served

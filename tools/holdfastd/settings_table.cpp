@@ -144,6 +144,12 @@ std::string take_level(settings& into, const std::string& value) {
   return "one of trace, debug, info, warn, error";
 }
 
+std::string take_audit_rate(settings& into, const std::string& value) {
+  const auto [end, code] = std::from_chars(value.data(), value.data() + value.size(), into.audit_rate);
+  const bool number = code == std::errc() && end == value.data() + value.size();
+  return number && into.audit_rate >= 1 && into.audit_rate <= 100'000 ? "" : "a number from 1 to 100000";
+}
+
 std::string take_log_format(settings& into, const std::string& value) {
   into.log_json = util::to_lower(value) == "json";
   return into.log_json || util::to_lower(value) == "text" ? "" : "text or json";
@@ -320,6 +326,10 @@ constexpr auto rows = std::to_array<option_row>({
      "trace, debug, info, warn or error", take_level},
     {"--log-format", "", "RS_LOG_FORMAT", kind::text, "FORMAT", "text", "Node",
      "text for key=value pairs, or json for one object per line", take_log_format},
+    {"--audit-writes", "", "RS_AUDIT_WRITES", kind::flag, "", "false", "Node",
+     "also log who changes objects, keys, files and etcd keys", take_flag<&settings::audit_writes>},
+    {"--audit-rate", "", "RS_AUDIT_RATE", kind::text, "LINES", "100", "Node",
+     "lines per second that --audit-writes may add to the log", take_audit_rate},
     {"--metrics-port", "", "RS_METRICS_PORT", kind::text, "PORT", "", "Node",
      "short for --metrics-listen :PORT, which takes precedence", take_port<&settings::metrics_port>},
     {"--metrics-listen", "", "RS_METRICS_LISTEN", kind::text, "IP:PORT", "", "Node",

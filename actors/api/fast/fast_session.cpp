@@ -1,6 +1,7 @@
 #include "actors/api/fast/fast_session.hpp"
 
 #include "actors/api/fast/loop_turns.hpp"
+#include "actors/api/http/request_audit.hpp"
 #include "actors/runtime/clock.hpp"
 #include "actors/serving/port_metrics.hpp"
 
@@ -45,7 +46,9 @@ fast_path::session::answer(const std::shared_ptr<net::http_exchange>& exchange, 
   if (!turns_of_this_thread().try_begin(admitted_.who->name(), arrived, executor_))
     co_await turns_of_this_thread().wait(admitted_.who->name(), executor_);
   const auto& head = exchange->head();
+  request_audit audited(head);
   request_context ctx(shared_, exchange);
+  ctx.audited = &audited;
   ctx.who = admitted_.who;
   ctx.fast_body = body;
   const auto* found = admits(head) ? of_.routes_.find(ctx).found : nullptr;
@@ -67,6 +70,10 @@ fast_path::session::answer(const std::shared_ptr<net::http_exchange>& exchange, 
     out = to_response(refusal.body());
   } catch (const std::exception& failure) {
     out = log_handler_failure(head, failure);
+  }
+  if (http_status::is_error(out->status)) { // a success on this path is a read or a transaction
+    audited.who = ctx.who;
+    audited.status = out->status;
   }
   serving::api_port_metrics.count(out->status);
   note(ctx, arrived);

@@ -1,5 +1,6 @@
 #include "actors/api/forward/request_forwarder.hpp"
 
+#include "actors/api/http/request_audit.hpp"
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/tasks.hpp"
 #include "objects/etag.hpp"
@@ -259,6 +260,7 @@ awaitable<void> request_forwarder::answer_somewhere(std::shared_ptr<net::http_ex
     if (last.what == attempt::outcome::answered)
       co_return;
     if (last.what == attempt::outcome::unknown) {
+      co_await audit_lost_request(auth_, head);
       auto lost = outcome_lost(head, last.reason);
       co_await kept->behind().respond(std::move(lost));
       co_return;

@@ -3,6 +3,7 @@
 #include "actors/api/http/first_loop.hpp"
 #include "actors/api/http/lenient_flags.hpp"
 #include "actors/api/http/repeat_mark.hpp"
+#include "actors/api/http/request_audit.hpp"
 #include "actors/serving/write_book.hpp"
 #include "actors/runtime/clock.hpp"
 #include "actors/serving/wait_for_room.hpp"
@@ -299,7 +300,7 @@ void request_context::stamp(msg::transaction& tx) const {
 
 boost::asio::awaitable<msg::write_result> request_context::propose(msg::transaction_ptr tx) {
   proposed_ns_ = runtime::recording() ? steady_ns() : 0;
-  return shared.store.write(std::move(tx));
+  return audited_write(shared.store, std::move(tx), audited);
 }
 
 void request_context::take_result(msg::write_result& result) {

@@ -12,6 +12,8 @@
 
 namespace holdfast::api {
 
+struct request_audit;
+
 struct request_context {
   request_context(services& loop, std::shared_ptr<net::http_exchange> request)
       : exchange(std::move(request)), shared(loop) {}
@@ -31,6 +33,7 @@ struct request_context {
   /// still_admitted().
   std::function<boost::asio::awaitable<void>()> admission;
   std::uint64_t admitted_at = 0; ///< first_loop_services::rights_changes when the router began to ask
+  request_audit* audited = nullptr; ///< outlives this
 
   /// See services::first_loop(). A handler on the fast path must not call it after a write.
   [[nodiscard]] first_loop_services& first_loop() const { return shared.first_loop(); }

@@ -3,6 +3,7 @@
 #include "actors/api/http/agent_proxy.hpp"
 #include "actors/api/http/first_loop.hpp"
 #include "actors/api/http/lenient_flags.hpp"
+#include "actors/api/http/request_audit.hpp"
 #include "actors/serving/write_book.hpp"
 #include "actors/runtime/tasks.hpp"
 #include "util/log_line.hpp"
@@ -263,7 +264,7 @@ boost::asio::awaitable<void> router::let_in(const route* found, request_context&
       who = co_await auth_.authenticate(head, in_query);
     if (who && !ctx.exchange->belongs_to(who->name()))
       throw api_error(too_many_connections(head.method_name, who->name()));
-    ctx.who = std::move(who);
+    ctx.audited->who = ctx.who = std::move(who);
   }
   if (found != nullptr && found->who.what() == admit::rule::every_account && ctx.who && !ctx.who->is_account() &&
       (found->pattern == "info" || found->pattern == "/metrics" || found->pattern.starts_with("system/")))
@@ -281,8 +282,10 @@ boost::asio::awaitable<void> router::handle(std::shared_ptr<net::http_exchange> 
   const auto received_ns = reads || !runtime::recording() ? 0 : steady_ns();
   if (reads)
     shared_.writes.count_read();
+  std::optional<request_audit> audited(std::in_place, head);
   try {
     request_context ctx(shared_, exchange);
+    ctx.audited = &*audited;
     const auto hit = find(ctx);
     ctx.admission = [this, &ctx, found = hit.found] { return let_in(found, ctx); };
     co_await ctx.admission();
@@ -296,7 +299,9 @@ boost::asio::awaitable<void> router::handle(std::shared_ptr<net::http_exchange> 
       co_await raw->run(ctx);
       co_return;
     }
+    audited->status = http_status::gateway_timeout; // if the handler is cancelled
     answer = co_await std::get<plain_handler>(hit.found->run)(ctx);
+    audited->status = answer.status;
     ctx.tell_copies(answer);
     note_if_written(ctx, received_ns, answer);
     if (answer.status == response_already_sent)
@@ -313,6 +318,8 @@ boost::asio::awaitable<void> router::handle(std::shared_ptr<net::http_exchange> 
     if (answering)
       throw;
   }
+  audited->status = answer.status;
+  audited.reset(); // a client that does not read must not delay its line
   co_await exchange->respond(std::move(answer));
 }
 

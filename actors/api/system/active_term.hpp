@@ -3,6 +3,7 @@
 
 #include "actors/api/access/auth.hpp"
 #include "actors/api/http/first_loop.hpp"
+#include "actors/api/http/request_audit.hpp"
 #include "actors/api/http/request_context.hpp"
 #include "actors/runtime/watched_value.hpp"
 
@@ -12,7 +13,8 @@ namespace holdfast::api {
 inline boost::asio::awaitable<bool> write_as_system(services& shared, msg::transaction tx) {
   tx.principal = "system";
   tx.time = shared.now();
-  const auto result = co_await shared.store.write(std::make_shared<const msg::transaction>(std::move(tx)));
+  const auto proposal = std::make_shared<const msg::transaction>(std::move(tx));
+  const auto result = co_await audited_write(shared.store, proposal, nullptr);
   co_return result.status == msg::write_status::applied;
 }
 

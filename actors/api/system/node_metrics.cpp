@@ -1,5 +1,6 @@
 #include "actors/api/system/node_metrics.hpp"
 
+#include "actors/audit/trail.hpp"
 #include "actors/serving/port_metrics.hpp"
 #include "util/wall_clock.hpp"
 
@@ -117,6 +118,10 @@ void write_port_metrics(text_writer& out) {
     out.value(name, {{"port", port->name}, {"fault", "client"}}, std::to_string(port->client_errors.load()));
     out.value(name, {{"port", port->name}, {"fault", "server"}}, std::to_string(port->server_errors.load()));
   }
+  name = "holdfast_audit_lines_dropped_total";
+  out.head(name, "counter", "Audit lines dropped at a rate limit, or because the log had no room.");
+  for (std::size_t at = 0; at < audit::category_names.size(); ++at)
+    out.value(name, "category", audit::category_names.at(at), std::to_string(audit::dropped_lines(static_cast<audit::category>(at))));
 }
 
 void write_member_metrics(text_writer& out, const msg::consensus_status& status,

@@ -48,7 +48,7 @@ private:
 
 /// Pure.
 void write_node_metrics(text_writer& out, const node_figures& figures);
-/// Reads serving/port_metrics.hpp.
+/// Reads serving/port_metrics.hpp and the audit trail.
 void write_port_metrics(text_writer& out);
 /// Pure.
 void write_member_metrics(text_writer& out, const msg::consensus_status& status, const member_labels& labels);

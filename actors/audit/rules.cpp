@@ -1,0 +1,181 @@
+#include "actors/audit/rules.hpp"
+
+#include "util/http_status.hpp"
+#include "util/log_line.hpp"
+#include "util/log_names.hpp"
+#include "util/logged_fields.hpp"
+#include "util/utf8_repair.hpp"
+
+#include <algorithm>
+#include <set>
+
+namespace holdfast::audit {
+
+namespace {
+
+bool is_one_of(std::string_view name, std::initializer_list<std::string_view> names) {
+  return std::ranges::find(names, name) != names.end();
+}
+
+std::optional<category> category_of(const msg::mutation& one, std::string_view principal) {
+  const std::string_view kind = one.prefix;
+  if (is_one_of(kind, {"users", "roles", "tenants", "_passwords", "_secrets", "_cluster"}))
+    return category::security;
+  if (kind == "_grants") // a machine uses up its own grants with each task
+    return one.key == principal ? category::writes : category::grants;
+  if (kind == "profiles" && one.key == "global") // its params can turn the checks of grants off
+    return category::grants;
+  if (!kind.starts_with('_') ||
+      is_one_of(kind, {"_kv", "_files", "_isos", "_providers", "_contents", "_job_logs"}))
+    return category::writes;
+  return std::nullopt;
+}
+
+/// Questions, and the periodic calls of members. Every other route below system/ is recorded, so a new one is too.
+bool is_routine(std::string_view path) {
+  return is_one_of(path,
+                   {"system/consensus/failOverSafe", "system/consensus/backup", "system/console/probe"});
+}
+
+/// A command has several steps, and may fail after some. A rotation reports every failure as a conflict.
+bool is_outcome_unknown(std::string_view path, unsigned status, bool command) {
+  using namespace http_status;
+  if (status == gateway_timeout || status == internal_server_error)
+    return true;
+  return command && (status == accepted || status > not_implemented ||
+                     (status == conflict && path == "system/consensus/rotate"));
+}
+
+struct audited_event {
+  std::string_view event;
+  std::string_view action;
+  std::string_view object;
+  std::string_view field{}; ///< its value completes the object
+};
+
+constexpr auto audited_events = std::to_array<audited_event>({
+    {"cluster_founded", "create", "cluster/", "ha_id"},
+    {"cluster_dissolved", "delete", "cluster/", "ha_id"},
+    {"joined", "join", "cluster"},
+    {"removed", "leave", "cluster"},
+    {"member_added", "create", "members/", "member"},
+    {"member_removed", "delete", "members/", "member"},
+    {"learner_given_up", "abandon", "members/", "member"},
+    {"member_key_renewed", "update", "member-keys/", "member"},
+    {"renumbered", "update", "member-address/", "to"},
+    {"join_token_created", "create", "join-tokens/", "id"},
+    {"join_token_revoked", "delete", "join-tokens/", "id"},
+    {"standby_registered", "create", "standbys/", "node"},
+    {"standby_removed", "delete", "standbys/", "node"},
+    {"standby_step", "update", "pair-role/", "role"},
+    {"cluster_token_changed", "update", "cluster-token"},
+    {"trust_root_spread", "create", "ca/", "root"},
+    {"trust_root_signs", "activate", "ca/", "root"},
+    {"trust_root_dropped", "delete", "ca/", "root"},
+    {"trust_renewed", "update", "ca"},
+    {"cluster_certificate_written", "update", "certificates/cluster"},
+    {"api_certificate_read", "update", "certificates/node"},
+    {"api_certificate_renewed", "update", "certificates/node"},
+});
+
+/// Escapes make it at most four times as long.
+std::string bounded(std::string_view text) {
+  constexpr std::size_t longest = 256;
+  const auto end = std::min(text.find("hfjoin1."), longest); // a join token, given in place of its ID
+  return msg::as_utf8(text.substr(0, end)) + (end < text.size() ? "..." : "");
+}
+
+} // namespace
+
+std::vector<change> changes_of(const msg::transaction& tx, bool all) {
+  std::vector<change> out;
+  std::set<std::pair<std::string_view, std::string_view>> absent;
+  for (const auto& one : tx.mutations) {
+    const auto group = category_of(one, tx.principal);
+    if (!group || (*group == category::writes && !all))
+      continue;
+    if (out.empty())
+      for (const auto& condition : tx.preconditions)
+        if (condition.expect == msg::expectation::absent)
+          absent.emplace(condition.prefix, condition.key);
+    const auto* action = !one.json ? "delete" : absent.contains({one.prefix, one.key}) ? "create" : "update";
+    out.push_back({*group, action, one.prefix.substr(one.prefix.starts_with('_') ? 1 : 0) + '/' + one.key});
+  }
+  return out;
+}
+
+entry entry_of_request(std::string_view method, std::string_view path, unsigned status, bool authenticated) {
+  const bool reads = method == "GET";
+  const bool failed = http_status::is_error(status);
+  const auto kind = path.substr(0, path.find('/'));
+  // A joining node has no account. Other requests without one are calls between members, or failed logins.
+  const bool joins = is_one_of(path, {"system/consensus/redeem", "system/consensus/members"});
+  if ((!authenticated && !joins) || method == "HEAD" || is_routine(path))
+    return {};
+  const bool token =
+      reads && ((is_one_of(kind, {"users", "machines"}) && path.ends_with("/token") &&
+                 std::ranges::count(path, '/') == 2) ||
+                path.starts_with("system/signurl/") || path == "system/consensus/introduction");
+  const bool command = !reads && is_one_of(kind, {"system", "static"});
+  if (!token && !command && (reads || (!failed && path != "etcd/import")))
+    return {};
+  const bool open = !reads && is_outcome_unknown(path, status, command);
+  auto group = category::writes;
+  if (command && (!failed || (open && authenticated)))
+    group = category::security;
+  else if (token && kind != "machines")
+    group = failed ? category::failures : category::tokens;
+  else if (command || is_one_of(kind, {"users", "roles", "tenants", "contents", "prefs"}) ||
+           (kind == "machines" && path.ends_with("/approve")))
+    group = category::failures;
+  return {.changes = {change{group, token     ? "issue"
+                                    : command ? "command"
+                                              : "write"}},
+          .result = open     ? outcome::unknown
+                    : failed ? outcome::not_done
+                             : outcome::done,
+          .status = status};
+}
+
+entry entry_of_event(std::string_view line) {
+  constexpr std::string_view start = "event=";
+  if (!line.starts_with(start))
+    return {};
+  const auto* rule = std::ranges::find(audited_events, line.substr(0, line.find(' ')).substr(start.size()),
+                                       &audited_event::event);
+  if (rule == audited_events.end())
+    return {};
+  std::string object(rule->object);
+  for (const auto& [name, value] : msg::logged_fields(line))
+    if (name == rule->field)
+      object += value;
+  if (object.ends_with('/')) // a step that changes no role
+    return {};
+  return {.principal = "node/system",
+          .changes = {change{category::security, rule->action, object}},
+          .result = outcome::done};
+}
+
+std::string line_of(const entry& from, const change& what) {
+  constexpr std::array<std::string_view, 3> outcomes{"done", "not-done", "unknown"};
+  msg::log_line line("audit");
+  const auto add = [&line](std::string_view key, std::string_view text) {
+    if (!text.empty())
+      line.with(key, bounded(text));
+  };
+  line.with("category", category_names.at(static_cast<std::size_t>(what.group)));
+  add("principal", from.principal);
+  add("client", from.client);
+  line.with("action", what.action);
+  add("object", what.object);
+  line.with("outcome", outcomes.at(static_cast<std::size_t>(from.result)));
+  if (from.status != 0)
+    line.with("status", from.status);
+  if (from.index != 0)
+    line.with("index", from.index);
+  add("request", from.request);
+  add("object_name", msg::node_names_in(what.object));
+  return line.str();
+}
+
+} // namespace holdfast::audit
