@@ -213,7 +213,7 @@ def test_the_manual(api, cli):
         same((line, code, err), (line, 0, ""))
         output += out
     assert "echo web1 is in north" in output, output
-    with_token(api.node, re.search(r'"Token": "([^"]+)"', output)[1]).get("machines/Name:web1")
+    with_token(api.node, re.search(r"^hf1\.\S+$", output, re.M)[0]).get("machines/Name:web1")
 
 
 def cluster_failover(cluster, cli):
