@@ -327,8 +327,7 @@ std::string metrics_text(const metrics_input& input) {
   write_port_metrics(out);
   if (input.status) {
     write_consensus(out, *input.status);
-    if (!input.status->services.empty())
-      write_services(out, input.status->services);
+    write_services(out, input.status->services);
     write_member_metrics(out, *input.status, labels);
   }
   write_findings(out, input.findings);

@@ -16,9 +16,10 @@ import urllib.parse
 import urllib.request
 
 import _paths  # noqa: F401
+from boot_tools import BootClient
 from cluster_harness import Cluster, serve
 from cluster_tools import expect, quietly
-from harness import USER, Workplace, free_port, need_program, wait_for
+from harness import PASSWORD, USER, Client, Workplace, free_port, need_program, wait_for
 from timing import DEADLINE
 
 FOLDER = pathlib.Path(__file__).resolve().parents[3] / "tools/package/monitoring"
@@ -29,7 +30,7 @@ VARIABLES = {"$cluster": "site", "$instance": ".*", "$__rate_interval": "10s"}
 
 
 def names_are_told(place):
-    node = place.node().start()
+    node = place.node(extra=["--etcd-port", str(free_port())]).start()
     serve(node)
     named = {name for name, _ in SELECTOR.findall(RULES.read_text() + json.dumps(DASHBOARD))}
     expect(len(named) > 10, f"too few metrics found in rules and dashboard: {named}")
@@ -96,21 +97,27 @@ def targets_of(cluster):
 
 def prometheus_sees_a_cluster(place):
     subprocess.run(["promtool", "test", "rules", "holdfast.rules.test.yml"], cwd=FOLDER, check=True)
-    cluster = Cluster(place).form()
+    etcd, boot = free_port(), free_port()
+    cluster = Cluster(place, extra=["--boot-port", str(boot), "--etcd-port", str(etcd)]).form()
     active = cluster.active()
     passives = [node for node in cluster.nodes if node is not active]
     writer = active.client()
+    keys = Client(active.address, etcd, authorization="")
+    keys.authorization = json.loads(keys.request("POST", "/v3/auth/authenticate", {"name": USER, "password": PASSWORD})[2])["token"]
     with Prometheus(place.path, writer, targets_of(cluster)) as prometheus:
         wait_for(lambda: quietly(lambda: prometheus.has_data("sum(up) == 3")), 60, "three targets", step=0.5)
         rules = [rule for group in prometheus.get("rules")["groups"] for rule in group["rules"]]
         selectors = {name + labels for rule in rules for name, labels in SELECTOR.findall(rule["query"])}
-        open_ones = {target["expr"] for panel in DASHBOARD["panels"] for target in panel["targets"]}
+        open_ones = {target["expr"] for panel in DASHBOARD["panels"] for target in panel["targets"]
+                     if "holdfast_service_" not in target["expr"]}  # this cluster runs no services
         open_ones |= {one for one in selectors if not one.startswith("holdfast_finding")}  # those have data when their alerts ring
         open_ones |= {re.fullmatch(r"label_values\((.*), \w+\)", one["query"]).group(1) for one in DASHBOARD["templating"]["list"][1:]}
         count, written = len(open_ones), iter(range(10**6))
 
         def all_have_data():
             writer.call("POST", "profiles", {"Name": f"p{next(written)}"})
+            keys.request("POST", "/v3/kv/put", {"key": "aw=="})
+            BootClient(active.address, boot).request("GET", "/holdfast.ipxe")
             open_ones.difference_update([one for one in open_ones if prometheus.has_data(one)])
             return not open_ones
         try:

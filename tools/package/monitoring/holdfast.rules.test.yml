@@ -112,19 +112,53 @@ tests:
 - name: five writes in a hundred are slow in one cluster; in the other one in a thousand, and all reads
   interval: 1m
   input_series:
-  - {series: 'holdfast_request_seconds_bucket{cluster="slow",kind="write",le="0.25"}', values: '0+950x20'}
-  - {series: 'holdfast_request_seconds_bucket{cluster="slow",kind="write",le="1"}', values: '0+1000x20'}
-  - {series: 'holdfast_request_seconds_bucket{cluster="slow",kind="write",le="+Inf"}', values: '0+1000x20'}
-  - {series: 'holdfast_request_seconds_bucket{cluster="quick",kind="write",le="0.25"}', values: '0+999x20'}
-  - {series: 'holdfast_request_seconds_bucket{cluster="quick",kind="write",le="1"}', values: '0+1000x20'}
-  - {series: 'holdfast_request_seconds_bucket{cluster="quick",kind="write",le="+Inf"}', values: '0+1000x20'}
-  - {series: 'holdfast_request_seconds_bucket{cluster="quick",kind="read",le="0.25"}', values: '0x20'}
-  - {series: 'holdfast_request_seconds_bucket{cluster="quick",kind="read",le="1"}', values: '0+1000x20'}
-  - {series: 'holdfast_request_seconds_bucket{cluster="quick",kind="read",le="+Inf"}', values: '0+1000x20'}
+  - {series: 'holdfast_port_request_seconds_bucket{port="etcd",cluster="slow",kind="write",le="0.25"}', values: '0+950x20'}
+  - {series: 'holdfast_port_request_seconds_bucket{port="etcd",cluster="slow",kind="write",le="1"}', values: '0+1000x20'}
+  - {series: 'holdfast_port_request_seconds_bucket{port="etcd",cluster="slow",kind="write",le="+Inf"}', values: '0+1000x20'}
+  - {series: 'holdfast_port_request_seconds_bucket{port="api",cluster="slow",kind="write",le="0.25"}', values: '0+100000x20'}
+  - {series: 'holdfast_port_request_seconds_bucket{port="api",cluster="slow",kind="write",le="1"}', values: '0+100000x20'}
+  - {series: 'holdfast_port_request_seconds_bucket{port="api",cluster="slow",kind="write",le="+Inf"}', values: '0+100000x20'}
+  - {series: 'holdfast_port_request_seconds_bucket{port="etcd",cluster="quick",kind="write",le="0.25"}', values: '0+999x20'}
+  - {series: 'holdfast_port_request_seconds_bucket{port="etcd",cluster="quick",kind="write",le="1"}', values: '0+1000x20'}
+  - {series: 'holdfast_port_request_seconds_bucket{port="etcd",cluster="quick",kind="write",le="+Inf"}', values: '0+1000x20'}
+  - {series: 'holdfast_port_request_seconds_bucket{port="etcd",cluster="quick",kind="read",le="0.25"}', values: '0x20'}
+  - {series: 'holdfast_port_request_seconds_bucket{port="etcd",cluster="quick",kind="read",le="1"}', values: '0+1000x20'}
+  - {series: 'holdfast_port_request_seconds_bucket{port="etcd",cluster="quick",kind="read",le="+Inf"}', values: '0+1000x20'}
   alert_rule_test:
   - {eval_time: 9m, alertname: HoldfastSlowWrites, exp_alerts: []}
   - eval_time: 15m
     alertname: HoldfastSlowWrites
     exp_alerts:
-    - exp_labels: {severity: warning, cluster: slow}
-      exp_annotations: {summary: p99 write latency is above 250 ms in slow, runbook: holdfast trace slow}
+    - exp_labels: {severity: warning, cluster: slow, port: etcd}
+      exp_annotations: {summary: p99 write latency is above 250 ms on the etcd port of slow, runbook: holdfast trace slow}
+
+- name: boot files are slow and often missing, etcd calls fail, the API has one failover, and audit lines are dropped
+  interval: 1m
+  input_series:
+  - {series: 'holdfast_port_request_seconds_bucket{cluster="site",port="boot",kind="read",le="1"}', values: '0+90x20'}
+  - {series: 'holdfast_port_request_seconds_bucket{cluster="site",port="boot",kind="read",le="5"}', values: '0+100x20'}
+  - {series: 'holdfast_port_request_seconds_bucket{cluster="site",port="boot",kind="read",le="+Inf"}', values: '0+100x20'}
+  - {series: 'holdfast_port_requests_total{cluster="site",instance="a",port="boot"}', values: '0+100x20'}
+  - {series: 'holdfast_port_errors_total{cluster="site",instance="a",port="boot",fault="client"}', values: '0+50x20'}
+  - {series: 'holdfast_port_requests_total{cluster="site",instance="a",port="etcd"}', values: '0+100x20'}
+  - {series: 'holdfast_port_errors_total{cluster="site",instance="a",port="etcd",fault="server"}', values: '0+10x20'}
+  - {series: 'holdfast_port_requests_total{cluster="site",instance="a",port="api"}', values: '0+100x20'}
+  - {series: 'holdfast_port_errors_total{cluster="site",instance="a",port="api",fault="server"}', values: '0x12 100x8'}
+  - {series: 'holdfast_audit_lines_dropped_total{cluster="site",instance="a",category="tokens"}', values: '0x5 7x15'}
+  - {series: 'holdfast_audit_lines_dropped_total{cluster="site",instance="a",category="security"}', values: '0x20'}
+  alert_rule_test:
+  - eval_time: 15m
+    alertname: HoldfastSlowReads
+    exp_alerts:
+    - exp_labels: {severity: warning, cluster: site, port: boot}
+      exp_annotations: {summary: p99 read latency is above 1 s on the boot port of site, runbook: holdfast trace slow}
+  - eval_time: 15m
+    alertname: HoldfastRequestErrors
+    exp_alerts:
+    - exp_labels: {severity: warning, cluster: site, instance: a, port: etcd}
+      exp_annotations: {summary: over 5% of requests fail on the etcd port of a, runbook: holdfast doctor}
+  - eval_time: 15m
+    alertname: HoldfastAuditGap
+    exp_alerts:
+    - exp_labels: {severity: warning, cluster: site, instance: a, category: tokens}
+      exp_annotations: {summary: a dropped audit lines about tokens, runbook: journalctl -u holdfastd -g audit_lines_dropped}

@@ -44,7 +44,23 @@ groups:
     labels: {severity: warning}
     annotations: {summary: '{{ $labels.instance }}: {{ $labels.rule }}', runbook: holdfast ha doctor}
   - alert: HoldfastSlowWrites
-    expr: histogram_quantile(0.99, sum by (cluster, le) (rate(holdfast_request_seconds_bucket{kind="write"}[5m]))) > 0.25
+    expr: histogram_quantile(0.99, sum by (cluster, port, le) (rate(holdfast_port_request_seconds_bucket{kind="write"}[5m]))) > 0.25
     for: 10m
     labels: {severity: warning}
-    annotations: {summary: 'p99 write latency is above 250 ms in {{ $labels.cluster }}', runbook: holdfast trace slow}
+    annotations: {summary: 'p99 write latency is above 250 ms on the {{ $labels.port }} port of {{ $labels.cluster }}', runbook: holdfast trace slow}
+  - alert: HoldfastSlowReads # on the API port, the time of a read includes sending a list of any length
+    expr: histogram_quantile(0.99, sum by (cluster, port, le) (rate(holdfast_port_request_seconds_bucket{kind="read",port!="api"}[5m]))) > 1
+    for: 10m
+    labels: {severity: warning}
+    annotations: {summary: 'p99 read latency is above 1 s on the {{ $labels.port }} port of {{ $labels.cluster }}', runbook: holdfast trace slow}
+  - alert: HoldfastRequestErrors # the errors of one failover leave the window before it fires
+    expr: |
+      sum by (cluster, instance, port) (rate(holdfast_port_errors_total{fault="server"}[5m]))
+        > 0.05 * sum by (cluster, instance, port) (rate(holdfast_port_requests_total[5m]))
+    for: 10m
+    labels: {severity: warning}
+    annotations: {summary: 'over 5% of requests fail on the {{ $labels.port }} port of {{ $labels.instance }}', runbook: holdfast doctor}
+  - alert: HoldfastAuditGap
+    expr: sum by (cluster, instance, category) (increase(holdfast_audit_lines_dropped_total[15m])) > 0
+    labels: {severity: warning}
+    annotations: {summary: '{{ $labels.instance }} dropped audit lines about {{ $labels.category }}', runbook: journalctl -u holdfastd -g audit_lines_dropped}
