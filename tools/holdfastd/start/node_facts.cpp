@@ -54,7 +54,8 @@ std::string node_name(const settings& options, const cluster::host_facts& host) 
 
 msg::shared_settings shared_settings_of(const settings& options, const prepared& with) {
   const auto seconds = [](std::chrono::seconds span) { return fmt::format("{}s", span.count()); };
-  return {{{"--boot-port", options.boot_port == 0 ? "unset" : std::to_string(options.boot_port)},
+  return {{{"--audit-writes", fmt::format("{}", options.audit_writes)},
+           {"--boot-port", options.boot_port == 0 ? "unset" : std::to_string(options.boot_port)},
            {"--certificate-life", seconds(options.certificate_life)},
            {"--entitlement-key", with.issuer ? "set" : "unset"},
            {"--etcd-client-ca", options.etcd_client_ca.empty() ? "unset" : "set"},
