@@ -1,7 +1,11 @@
 #include "actors/runtime/actor_directory.hpp"
 
+#include "actors/runtime/inspection/actor_state.hpp"
+#include "actors/runtime/inspection/mailbox_counts.hpp"
+#include "actors/runtime/inspection/task_list.hpp"
 #include "actors/runtime/mark_ring.hpp"
 #include "actors/runtime/message_recorder.hpp"
+#include "actors/runtime/recording.hpp"
 #include "actors/runtime/running_actor.hpp"
 #include "util/log_line.hpp"
 
@@ -47,7 +51,8 @@ std::string_view to_string(life_state state) {
 
 actor_card::actor_card(std::string name, std::string parent, std::shared_ptr<mark_ring> marks)
     : name_(std::move(name)), parent_(std::move(parent)), recorder_(std::make_unique<message_recorder>()),
-      marks_(marks ? std::move(marks) : std::make_shared<mark_ring>()) {}
+      marks_(marks ? std::move(marks) : std::make_shared<mark_ring>()), label_(intern(name_)),
+      queue_(std::make_unique<mailbox_counts>()), tasks_(std::make_unique<task_list>()) {}
 
 actor_card::~actor_card() = default;
 
@@ -57,6 +62,7 @@ void actor_card::born(std::uint64_t actor_id, std::int64_t wall_ms) {
   earlier_messages_.store(messages_.load(std::memory_order_relaxed), std::memory_order_relaxed);
   mailbox_.store(0, std::memory_order_relaxed);
   recorder_->forget_mailbox();
+  queue_->clear();
   suspend(false);
   caught_up(suspensions());
   set_state(life_state::running);
@@ -67,6 +73,8 @@ void actor_card::born(std::uint64_t actor_id, std::int64_t wall_ms) {
 void actor_card::died(std::string_view reason, bool killed) {
   this_thread_actors.leave(this);
   mailbox_.store(0, std::memory_order_relaxed);
+  queue_->clear();
+  on_state_request(nullptr);
   if (state() != life_state::failed && state() != life_state::away)
     set_state(life_state::stopped);
   if (!reason.empty())
@@ -92,13 +100,59 @@ void actor_card::arrived(const void* message) {
   raise_to(mailbox_high_, mailbox_.fetch_add(1, std::memory_order_relaxed) + 1);
 }
 
-void actor_card::begins(const void* message, std::uint64_t word, std::uint64_t sender, std::int64_t now_ns) {
+void actor_card::enqueued(std::uint64_t word, label sender) {
+  if (!recording())
+    return;
+  const auto* running = this_thread_actors.current();
+  queue_->add(word, sender != nullptr ? sender : running != nullptr ? running->label_ : "daemon", sender == nullptr);
+}
+
+label actor_card::dequeued(std::uint64_t word, label sender) {
+  return recording() ? queue_->remove(word, sender) : sender;
+}
+
+void actor_card::publish_state(const std::function<void(actor_state&)>& describe) {
+  auto next = std::make_shared<actor_state>();
+  try {
+    describe(*next);
+  } catch (const std::exception& error) { // a description must not end its actor
+    next->add("incomplete", "{}", error.what());
+  }
+  next->at_ns = std::chrono::steady_clock::now().time_since_epoch().count();
+  const std::lock_guard lock(error_mutex_);
+  last_state_ = std::move(next);
+  state_requested_ = false;
+}
+
+std::shared_ptr<const actor_state> actor_card::last_state() const {
+  const std::lock_guard lock(error_mutex_);
+  return last_state_;
+}
+
+void actor_card::on_state_request(std::function<void()> request) {
+  const std::lock_guard lock(error_mutex_);
+  state_request_.swap(request);
+}
+
+// A suspended actor is not asked, because its supervisor would take the response for progress.
+bool actor_card::request_state() {
+  std::unique_lock lock(error_mutex_);
+  const auto request = state_request_;
+  lock.unlock();
+  if (!request || suspended() || state_requested_.exchange(true))
+    return false;
+  request();
+  return true;
+}
+
+void actor_card::begins(const void* message, std::uint64_t word, label sender, std::int64_t now_ns) {
   recorder_->begins(message, word, sender, now_ns);
   this_thread_actors.enter(this);
 }
 
 void actor_card::skipped() {
   recorder_->skipped();
+  queue_->undo_remove();
   this_thread_actors.leave(this);
 }
 
@@ -119,11 +173,12 @@ void actor_card::log_slow_step(std::uint64_t busy_ns) {
       .info();
 }
 
-void actor_card::handled(std::uint64_t busy_ns) {
+void actor_card::handled(std::uint64_t busy_ns, std::string_view client) {
   constexpr std::uint64_t slow_step_ns = 5'000'000;
   if (busy_ns > slow_step_ns && unit() != nullptr)
     log_slow_step(busy_ns);
-  recorder_->handled(busy_ns);
+  recorder_->handled(busy_ns, client);
+  set_activity(nullptr);
   this_thread_actors.leave(this);
   add_alone(messages_, 1);
   add_alone(busy_ns_, busy_ns);

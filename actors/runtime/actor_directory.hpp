@@ -3,10 +3,12 @@
 // thread; counters are relaxed atomics, so a row is a snapshot good enough for people and metrics.
 #pragma once
 
+#include "actors/runtime/inspection/label.hpp"
 #include "messages/actors.hpp"
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -30,6 +32,9 @@ struct life_count {
 
 class message_recorder;
 class mark_ring;
+class mailbox_counts;
+class task_list;
+struct actor_state;
 
 /// The counters of one named actor. Times are nanoseconds of the steady clock.
 class actor_card {
@@ -40,6 +45,7 @@ public:
 
   [[nodiscard]] const std::string& name() const { return name_; }
   [[nodiscard]] const std::string& parent() const { return parent_; }
+  [[nodiscard]] label name_label() const { return label_; }
   /// The lane that the actor runs in (actors/runtime/lane.hpp); null: that of the requests. A message that takes an actor of another
   /// lane more than 5 ms is logged, once a minute at most.
   [[nodiscard]] caf::execution_unit* unit() const { return unit_.load(std::memory_order_relaxed); }
@@ -54,14 +60,34 @@ public:
   /// A message was put into the mailbox. `message` tells it from others and is never followed.
   void arrived(const void* message = nullptr);
   /// The actor's own thread: it begins with a message, then has handled (or dropped) it, or left it in the mailbox.
-  void begins(const void* message, std::uint64_t word, std::uint64_t sender, std::int64_t now_ns);
-  void handled(std::uint64_t busy_ns);
+  void begins(const void* message, std::uint64_t word, label sender, std::int64_t now_ns);
+  void handled(std::uint64_t busy_ns, std::string_view client = {});
   void skipped();
   /// The actor's own thread: work that did not pass through the mailbox.
   void count(std::uint64_t messages) { messages_.fetch_add(messages, std::memory_order_relaxed); }
 
   /// The last messages and their times (actors/runtime/message_recorder.hpp).
-  [[nodiscard]] const message_recorder& recorder() const { return *recorder_; }
+  [[nodiscard]] message_recorder& recorder() const { return *recorder_; }
+  [[nodiscard]] mailbox_counts& queue() const { return *queue_; }
+  /// First request loop only.
+  [[nodiscard]] task_list& tasks() const { return *tasks_; }
+  /// Counts a message in queue(), and takes it out again. `sender` is null for an anonymous one.
+  void enqueued(std::uint64_t word, label sender);
+  label dequeued(std::uint64_t word, label sender);
+
+  /// The actor's own thread: says what its current step does, before a call that may block.
+  void set_activity(label what) { activity_.store(what, std::memory_order_relaxed); }
+  [[nodiscard]] label activity() const { return activity_.load(std::memory_order_relaxed); }
+  /// The actor's own thread: replaces last_state() with what `describe` adds.
+  void publish_state(const std::function<void(actor_state&)>& describe);
+  /// Null until the first one. It stays when the actor exits.
+  [[nodiscard]] std::shared_ptr<const actor_state> last_state() const;
+  /// `request` makes the current run call publish_state().
+  void on_state_request(std::function<void()> request);
+  /// False if the actor is not running, or has yet to respond to an earlier request.
+  bool request_state();
+  [[nodiscard]] bool state_requested() const { return state_requested_; }
+
   /// The steps that writes took on this node (actors/runtime/mark_ring.hpp).
   [[nodiscard]] mark_ring& marks() const { return *marks_; }
   /// The actor's own thread: when it began with the present message.
@@ -108,6 +134,11 @@ private:
   const std::string parent_;
   const std::unique_ptr<message_recorder> recorder_;
   const std::shared_ptr<mark_ring> marks_;
+  const label label_;
+  const std::unique_ptr<mailbox_counts> queue_;
+  const std::unique_ptr<task_list> tasks_;
+  std::atomic<label> activity_{nullptr};
+  std::atomic<bool> state_requested_{false};
   std::atomic<caf::execution_unit*> unit_{nullptr};
   std::int64_t quiet_until_ns_ = 0; ///< about slow steps; the actor's own thread
   std::atomic<std::uint64_t> id_{0};
@@ -128,6 +159,8 @@ private:
   std::string last_error_; ///< this and what follows are guarded by error_mutex_
   bool killed_ = false;
   life_count lives_;
+  std::shared_ptr<const actor_state> last_state_;
+  std::function<void()> state_request_;
   std::vector<std::string> watches_;
   std::vector<std::string> watched_by_;
 };

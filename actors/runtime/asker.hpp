@@ -111,10 +111,15 @@ public:
   /// Sends xs... to a typed actor and waits for its one answer. The result type follows from the interface.
   template <class Handle, class... Ts>
   auto ask(const Handle& actor, std::chrono::milliseconds timeout, Ts... xs) {
+    return ask_as("daemon", actor, timeout, std::move(xs)...);
+  }
+  /// The same. Outside the step of an actor, inspections show `sender` as the sender.
+  template <class Handle, class... Ts>
+  auto ask_as(label sender, const Handle& actor, std::chrono::milliseconds timeout, Ts... xs) {
     using answer_list = caf::response_type_t<typename Handle::signatures, std::decay_t<Ts>...>;
     using T = typename detail::single_type<answer_list>::type;
     return ask_message<T>(caf::actor_cast<caf::strong_actor_ptr>(actor), timeout,
-                          caf::make_message(std::move(xs)...));
+                          caf::make_message(std::move(xs)...), sender);
   }
 
   /// Fails every open ask as timed out and stops the timer. After that, asks fail at once. Loop thread, or
@@ -124,18 +129,18 @@ public:
 private:
   template <class T>
   boost::asio::awaitable<asked<T>> ask_message(caf::strong_actor_ptr actor, std::chrono::milliseconds timeout,
-                                               caf::message content) {
+                                               caf::message content, label sender) {
     return boost::asio::async_initiate<const boost::asio::use_awaitable_t<>,
                                        void(boost::system::error_code, asked<T>)>(
-        [this](auto handler, caf::strong_actor_ptr to, std::chrono::milliseconds limit, caf::message what) {
+        [this, sender](auto handler, caf::strong_actor_ptr to, std::chrono::milliseconds limit, caf::message what) {
           using ask_type = detail::typed_open_ask<T, std::decay_t<decltype(handler)>>;
-          begin(std::make_unique<ask_type>(std::move(handler)), std::move(to), limit, std::move(what));
+          begin(std::make_unique<ask_type>(std::move(handler)), std::move(to), limit, std::move(what), sender);
         },
         boost::asio::use_awaitable, std::move(actor), timeout, std::move(content));
   }
 
   void begin(std::unique_ptr<detail::open_ask> ask, caf::strong_actor_ptr to,
-             std::chrono::milliseconds timeout, caf::message content);
+             std::chrono::milliseconds timeout, caf::message content, label sender);
 
   class sink;
   caf::strong_actor_ptr sink_ptr_;

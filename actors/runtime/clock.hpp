@@ -1,6 +1,8 @@
 // The clock of actors and their tasks: the steady clock, which tests can move forward.
 #pragma once
 
+#include "actors/runtime/inspection/waits.hpp"
+
 #include <boost/asio/basic_waitable_timer.hpp>
 
 #include <atomic>
@@ -20,6 +22,17 @@ private:
   static inline std::atomic<rep> skipped{0};
 };
 
-using timer = boost::asio::basic_waitable_timer<clock>;
+/// Tasks also use timers as condition variables, by cancelling them.
+class timer : public boost::asio::basic_waitable_timer<clock> {
+public:
+  using basic_waitable_timer::basic_waitable_timer;
+
+  template <class Token>
+  auto async_wait(Token&& token) {
+    if constexpr (!std::is_invocable_v<Token, boost::system::error_code>)
+      note_wait("an event or a timer");
+    return basic_waitable_timer::async_wait(std::forward<Token>(token));
+  }
+};
 
 } // namespace holdfast::runtime

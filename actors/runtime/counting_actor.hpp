@@ -24,6 +24,16 @@ namespace holdfast::runtime {
 /// Sent by `resume_actor` so that a suspended actor looks at the messages it left in its mailbox.
 using wake_atom = caf::atom_constant<caf::atom("wake")>;
 
+/// Follows the messages that waited during a suspension (task_actor.hpp).
+using caught_up_atom = caf::atom_constant<caf::atom("caught_up")>;
+/// Asks the actor to publish its state.
+using describe_atom = caf::atom_constant<caf::atom("describe")>;
+
+/// The name of an actor, or of the one that a relay or door stands for. Null for none.
+[[nodiscard]] inline label label_of(const caf::strong_actor_ptr& actor) {
+  return actor ? static_cast<const caf::monitorable_actor*>(actor->get())->name() : nullptr;
+}
+
 /// What an exception has to say.
 [[nodiscard]] inline std::string describe(const std::exception_ptr& thrown) {
   try {
@@ -49,13 +59,26 @@ public:
     });
   }
 
-  [[nodiscard]] const char* name() const override { return card_->name().c_str(); }
+  [[nodiscard]] const char* name() const override { return card_->name_label(); }
+
+  void initialize() override {
+    Base::initialize();
+    card_->on_state_request([self = this->address()] {
+      if (const auto alive = caf::actor_cast<caf::actor>(self))
+        caf::anon_send(alive, describe_atom::value);
+    });
+    publish_state();
+  }
 
   void enqueue(caf::mailbox_element_ptr element, caf::execution_unit* unit) override {
     // CAF drops messages for an actor that has ended. The card may belong to the next life by then, which
     // would seem to have a message that it never handles.
-    if (!over_.load(std::memory_order_relaxed))
-      card_->arrived(element.get());
+    if (!over_.load(std::memory_order_relaxed)) {
+      const auto word = word_of(*element);
+      card_->arrived(is_control(word) ? nullptr : element.get());
+      if (!is_control(word))
+        card_->enqueued(word, label_of(element->sender));
+    }
     Base::enqueue(std::move(element), own_unit(unit));
   }
 
@@ -70,19 +93,28 @@ public:
       card_->handled(0);
       return caf::invoke_message_result::consumed;
     }
+    if (word == static_cast<std::uint64_t>(describe_atom::get_value())) {
+      card_->handled(0);
+      publish_state();
+      return caf::invoke_message_result::consumed;
+    }
     // CAF offers skipped messages again only after it has consumed another, which must therefore be the wake-up.
     if ((card_->suspended() || holds_messages_) && !is_system_message(element)) {
       holds_messages_ = true;
       return caf::invoke_message_result::skipped;
     }
     const auto began = std::chrono::steady_clock::now();
-    card_->begins(&element, word, element.sender ? element.sender->id() : 0,
+    card_->begins(&element, word, card_->dequeued(word, label_of(element.sender)),
                   began.time_since_epoch().count());
     const auto result = Base::consume(element);
     if (result == caf::invoke_message_result::skipped)
       card_->skipped();
     else
       card_->handled(static_cast<std::uint64_t>((std::chrono::steady_clock::now() - began).count()));
+    if (began >= state_due_) { // so that an actor that gets stuck has a recent one
+      state_due_ = began + std::chrono::seconds(1);
+      publish_state();
+    }
     return result;
   }
 
@@ -102,6 +134,8 @@ protected:
   /// Called once when the actor ends, also by an exit that cannot be trapped. An actor that holds promises
   /// must answer them here and let go of them, because CAF never answers a promise that dies with its actor.
   virtual void abandon() {}
+  /// Runs between messages, about once a second, so its cost must not grow with the stored data.
+  virtual void describe_state(actor_state&) const {}
 
   [[nodiscard]] const card_ptr& card() const { return card_; }
 
@@ -114,6 +148,17 @@ protected:
   }
 
 private:
+  void publish_state() {
+    if (!abandoned_)
+      card_->publish_state([this](actor_state& out) { describe_state(out); });
+  }
+
+  /// Messages of the runtime, which no handler sees.
+  static bool is_control(std::uint64_t word) {
+    const auto type = static_cast<caf::atom_value>(word);
+    return type == wake_atom::get_value() || type == describe_atom::get_value() || type == caught_up_atom::get_value();
+  }
+
   /// CAF would run the actor wherever its sender runs.
   [[nodiscard]] caf::execution_unit* own_unit(caf::execution_unit* of_sender) const {
     return unit_ != nullptr ? unit_ : of_sender;
@@ -128,6 +173,7 @@ private:
 
   card_ptr card_;
   caf::execution_unit* const unit_; ///< its lane; null: that of the requests
+  std::chrono::steady_clock::time_point state_due_{};
   bool abandoned_ = false;
   bool holds_messages_ = false; ///< from the first message of a suspension until wake_atom
   std::atomic<bool> over_ = false; ///< the actor has ended; senders read it on any thread

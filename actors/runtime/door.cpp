@@ -1,5 +1,7 @@
 #include "actors/runtime/door.hpp"
 
+#include "actors/runtime/counting_actor.hpp"
+
 #include <boost/asio/post.hpp>
 #include <caf/actor_system.hpp>
 #include <caf/mailbox_element.hpp>
@@ -17,6 +19,8 @@ class door_actor final : public caf::monitorable_actor {
 public:
   door_actor(caf::actor_config& cfg, boost::asio::io_context& loop, lane& core, caf::strong_actor_ptr target)
       : monitorable_actor(cfg), loop_(loop), core_(core), target_(std::move(target)) {}
+
+  [[nodiscard]] const char* name() const override { return label_of(target_); }
 
   void enqueue(caf::mailbox_element_ptr element, caf::execution_unit*) override {
     if (gathered_.empty())

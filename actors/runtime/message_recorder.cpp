@@ -1,5 +1,6 @@
 #include "actors/runtime/message_recorder.hpp"
 
+#include "actors/runtime/inspection/message_trace.hpp"
 #include "actors/runtime/recording.hpp"
 
 #include <caf/atom.hpp>
@@ -29,8 +30,7 @@ void message_recorder::arrived(const void* message) {
   sampled_.store(message, relaxed);
 }
 
-void message_recorder::begins(const void* message, std::uint64_t word, std::uint64_t sender,
-                              std::int64_t now_ns) {
+void message_recorder::begins(const void* message, std::uint64_t word, label sender, std::int64_t now_ns) {
   const auto number = count() + 1;
   std::int64_t waited = -1;
   const auto* sampled = sampled_.load(relaxed);
@@ -42,17 +42,48 @@ void message_recorder::begins(const void* message, std::uint64_t word, std::uint
   if (!recording())
     return;
   const auto before = std::exchange(last_began_ns_, now_ns);
-  if (sampled == nullptr && (number % sampled_one_in == 0 || now_ns - before > quiet_after_ns))
+  if (sampled == nullptr && (number % sampled_one_in == 0 || traced() || now_ns - before > quiet_after_ns))
     sample_next_.store(true, relaxed);
   auto& into = slots_[number % slots_.size()];
   into.word.store(word, relaxed);
   into.sender.store(sender, relaxed);
   into.began_ns.store(now_ns, relaxed);
   into.waited_ns.store(waited, relaxed);
+  into.task.store(nullptr, relaxed);
+  into.awaited.store(nullptr, relaxed);
   busy_.store(true, relaxed);
 }
 
-void message_recorder::handled(std::uint64_t took_ns) {
+void message_recorder::describe_step(const recorded_message& step) {
+  auto& into = slots_[(count() + 1) % slots_.size()];
+  into.sender.store(step.sender, relaxed);
+  into.waited_ns.store(step.waited_ns, relaxed);
+  into.task.store(step.task, relaxed);
+  into.awaited.store(step.awaited, relaxed);
+  into.awaited_ns.store(step.awaited_ns, relaxed);
+}
+
+void message_recorder::subscribe(const std::shared_ptr<message_trace>& to) {
+  for (const auto& message : last())
+    to->offer(message, label_text(message.sender));
+  const std::lock_guard lock(traces_mutex_);
+  std::erase_if(traces_, [](const auto& one) { return one.expired(); });
+  traces_.push_back(to);
+  traced_ = true;
+}
+
+void message_recorder::offer(const recorded_message& message, std::string_view from) {
+  const std::lock_guard lock(traces_mutex_);
+  std::erase_if(traces_, [&](const std::weak_ptr<message_trace>& one) {
+    const auto trace = one.lock();
+    if (trace)
+      trace->offer(message, from);
+    return !trace;
+  });
+  traced_ = !traces_.empty();
+}
+
+void message_recorder::handled(std::uint64_t took_ns, std::string_view client) {
   if (!busy_.load(relaxed))
     return;
   const auto number = count() + 1;
@@ -61,7 +92,11 @@ void message_recorder::handled(std::uint64_t took_ns) {
   busy_.store(false, relaxed);
   count_.store(number, relaxed);
   times_.add(took_ns / 1000);
+  if (const auto waited = into.waited_ns.load(relaxed); waited >= 0)
+    waits_.add(static_cast<std::uint64_t>(waited) / 1000);
   count_word(into.word.load(relaxed));
+  if (traced())
+    offer(read(number), client.empty() ? label_text(into.sender) : client);
   __builtin_prefetch(&slots_[(number + 2) % slots_.size()].took_ns, 1);
 }
 
@@ -93,7 +128,10 @@ recorded_message message_recorder::read(std::uint64_t number) const {
           from.sender.load(relaxed),
           from.began_ns.load(relaxed),
           from.waited_ns.load(relaxed),
-          from.took_ns.load(relaxed)};
+          from.took_ns.load(relaxed),
+          from.task.load(relaxed),
+          from.awaited.load(relaxed),
+          from.awaited_ns.load(relaxed)};
 }
 
 recorded_message message_recorder::now() const {

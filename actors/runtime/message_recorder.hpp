@@ -5,11 +5,14 @@
 // message that is being overwritten half old and half new. Times are nanoseconds of the steady clock.
 #pragma once
 
+#include "actors/runtime/inspection/label.hpp"
 #include "actors/runtime/time_histogram.hpp"
 
 #include <array>
 #include <atomic>
 #include <cstdint>
+#include <memory>
+#include <mutex>
 #include <string>
 #include <utility>
 #include <vector>
@@ -19,11 +22,16 @@ namespace holdfast::runtime {
 struct recorded_message {
   std::uint64_t number = 0; ///< counts from 1 over all lives of the actor
   std::uint64_t word = 0;   ///< see word_text()
-  std::uint64_t sender = 0; ///< id of an actor; 0: none
+  label sender = nullptr;
   std::int64_t began_ns = 0;
   std::int64_t waited_ns = -1; ///< in the mailbox; negative: not sampled
   std::int64_t took_ns = 0;
+  label task = nullptr;    ///< null: it is a message, not the step of a task
+  label awaited = nullptr; ///< by the task before this step; null: this is its first
+  std::int64_t awaited_ns = 0;
 };
+
+class message_trace;
 
 /// The text of an atom; "answer" for a message without one.
 [[nodiscard]] std::string word_text(std::uint64_t word);
@@ -33,8 +41,15 @@ public:
   static constexpr std::size_t kept = 32;
 
   void arrived(const void* message);
-  void begins(const void* message, std::uint64_t word, std::uint64_t sender, std::int64_t now_ns);
-  void handled(std::uint64_t took_ns);
+  void begins(const void* message, std::uint64_t word, label sender, std::int64_t now_ns);
+  /// Before handled(): takes the task, the sender and both waits from `step`.
+  void describe_step(const recorded_message& step);
+  /// `client` replaces the sender in traces, unless it is empty.
+  void handled(std::uint64_t took_ns, std::string_view client = {});
+  /// Offers `to` the messages that are kept, and each later one for as long as it exists. Any thread, as the next two.
+  void subscribe(const std::shared_ptr<message_trace>& to);
+  [[nodiscard]] bool traced() const { return traced_.load(std::memory_order_relaxed); }
+  void offer(const recorded_message& message, std::string_view from);
   void skipped() { busy_.store(false, std::memory_order_relaxed); }
   /// The mailbox is gone, and the message that was being timed with it.
   void forget_mailbox();
@@ -50,6 +65,8 @@ public:
   /// Word and count. An actor with more than 24 words has the rest left out.
   [[nodiscard]] std::vector<std::pair<std::uint64_t, std::uint64_t>> words() const;
   [[nodiscard]] const time_histogram& times() const { return times_; }
+  /// Of the messages whose wait was sampled.
+  [[nodiscard]] const time_histogram& waits() const { return waits_; }
   /// How long the last sampled message waited, or the one that is sampled has waited until `now_ns`, whichever is longer.
   [[nodiscard]] std::int64_t waits_ns(std::int64_t now_ns) const;
 
@@ -57,10 +74,13 @@ private:
   static constexpr std::size_t cache_line = 64; ///< bytes
   struct slot {
     std::atomic<std::uint64_t> word{0};
-    std::atomic<std::uint64_t> sender{0};
+    std::atomic<label> sender{nullptr};
     std::atomic<std::int64_t> began_ns{0};
     std::atomic<std::int64_t> waited_ns{0};
     std::atomic<std::int64_t> took_ns{0};
+    std::atomic<label> task{nullptr};
+    std::atomic<label> awaited{nullptr};
+    std::atomic<std::int64_t> awaited_ns{0};
   };
   struct word_count {
     std::atomic<std::uint64_t> word{0};
@@ -73,8 +93,12 @@ private:
   std::array<slot, kept * 2> slots_; ///< more than are given out, so that the writer stays clear of readers
   std::array<word_count, 24> words_;
   time_histogram times_;
+  time_histogram waits_;
+  std::mutex traces_mutex_;
+  std::vector<std::weak_ptr<message_trace>> traces_;
   alignas(cache_line) std::atomic<std::uint64_t> count_{0};
   std::atomic<bool> busy_{false};
+  std::atomic<bool> traced_{false};
   std::int64_t last_began_ns_ = 0; ///< the actor's own thread
   std::size_t last_word_ = 0;      ///< its place in `words_`; the actor's own thread
   /// Senders of other threads read these for each message, so nothing beside them changes as often.

@@ -1,5 +1,7 @@
 #include "actors/runtime/relay.hpp"
 
+#include "actors/runtime/counting_actor.hpp"
+
 #include <caf/detail/sync_request_bouncer.hpp>
 #include <caf/make_actor.hpp>
 #include <caf/monitorable_actor.hpp>
@@ -14,7 +16,11 @@ class relay_actor final : public caf::monitorable_actor, public relay_target {
 public:
   explicit relay_actor(caf::actor_config& cfg) : monitorable_actor(cfg) {}
 
+  [[nodiscard]] const char* name() const override { return name_; }
+
   void aim(caf::strong_actor_ptr actor) override {
+    if (actor)
+      name_ = label_of(actor);
     const std::lock_guard lock(mutex_);
     target_.swap(actor);
   }
@@ -32,6 +38,7 @@ public:
   }
 
 private:
+  std::atomic<label> name_{"relay"}; ///< of the last target
   std::mutex mutex_;
   caf::strong_actor_ptr target_;
 };

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/runtime/counting_actor.hpp"
+#include "actors/runtime/message_recorder.hpp"
 #include "actors/runtime/tasks.hpp"
 
 namespace holdfast::runtime {
@@ -44,18 +45,21 @@ protected:
   template <class Result>
   caf::typed_response_promise<Result> respond(std::shared_ptr<void> owner,
                                               boost::asio::awaitable<Result> work) {
+    const auto& request = *this->current_mailbox_element();
+    const task_origin origin{intern(word_text(this->word_of(request))), label_of(request.sender),
+                             request.mid.request_id().integer_value()};
     auto promise = this->template make_response_promise<caf::typed_response_promise<Result>>();
-    runtime::spawn(tasks_->executor(), deliver(promise, std::move(work)),
-                   [promise, owner = std::move(owner)](const std::exception_ptr& thrown) mutable {
-                     if (thrown)
-                       promise.deliver(caf::make_error(caf::sec::runtime_error, describe(thrown)));
-                   });
+    runtime::spawn(
+        tasks_->executor(), deliver(promise, std::move(work)),
+        [promise, owner = std::move(owner)](const std::exception_ptr& thrown) mutable {
+          if (thrown)
+            promise.deliver(caf::make_error(caf::sec::runtime_error, describe(thrown)));
+        },
+        origin);
     return promise;
   }
 
 private:
-  using caught_up_atom = caf::atom_constant<caf::atom("caught_up")>;
-
   template <class Result>
   static task deliver(caf::typed_response_promise<Result> promise, boost::asio::awaitable<Result> work) {
     auto result = co_await std::move(work);

@@ -27,6 +27,12 @@ using task = boost::asio::awaitable<void>;
 /// Gets what the task threw, or null. A task that is cancelled before it starts does not run at all.
 using task_handler = std::function<void(const std::exception_ptr&)>;
 
+struct task_origin {
+  label name = nullptr;
+  label sender = nullptr;    ///< null: the actor itself
+  std::uint64_t request = 0; ///< see current_request()
+};
+
 /// The tasks of one run of an actor.
 class task_scope : public std::enable_shared_from_this<task_scope> {
 public:
@@ -39,6 +45,7 @@ public:
   [[nodiscard]] bool held() const;
   /// Counts work that was done for the actor outside its tasks.
   void count(std::uint64_t steps);
+  [[nodiscard]] actor_card& card() const { return *card_; }
   /// Runs the steps that were held.
   void release();
   /// No task starts from now on. Running ones are cancelled after `grace`.
@@ -49,25 +56,36 @@ public:
 
 private:
   friend class task_executor;
-  friend void spawn(const boost::asio::any_io_executor& executor, task work, task_handler done);
+  friend void spawn(const boost::asio::any_io_executor& executor, task work, task_handler done,
+                    const task_origin& origin);
   using step = boost::asio::detail::executor_function;
   using signal_ptr = std::shared_ptr<boost::asio::cancellation_signal>;
 
-  static task supervise(std::shared_ptr<task_scope> scope, signal_ptr signal, task work);
-  void run(step next);
-  void run_now(step next);
+  struct queued_step {
+    std::shared_ptr<task_record> owner;
+    step function;
+    std::int64_t queued_ns = 0; ///< 0: not sampled
+  };
+
+  static task supervise(std::shared_ptr<task_record> record, signal_ptr signal, task work);
+  void run(queued_step next);
+  void run_now(queued_step next);
   void cancel();
 
   boost::asio::io_context& loop_;
   const std::shared_ptr<actor_card> card_;
-  std::deque<step> held_;
+  std::weak_ptr<task_record> callbacks_; ///< stands for the steps that belong to no task
+  std::deque<queued_step> held_;
   std::unordered_set<signal_ptr> running_;
   std::atomic<bool> closed_ = false;
 };
 
 /// Starts a task of the actor that `executor` belongs to. On any other executor it is a plain coroutine.
+void spawn(const boost::asio::any_io_executor& executor, task work, task_handler done,
+           const task_origin& origin);
+/// The same for a task that calls name_task().
 void spawn(const boost::asio::any_io_executor& executor, task work, task_handler done);
-/// The same, with a failure logged under `name`, a literal.
+/// The same for the task `name`, a literal, whose failure is logged.
 void spawn(const boost::asio::any_io_executor& executor, const char* name, task work);
 /// The closure lives until the task ends.
 [[nodiscard]] task make_task(std::function<task()> work);

@@ -50,6 +50,10 @@ public:
     return 0;
   }
 
+  static std::uint64_t largest_in(std::size_t bucket) {
+    return bucket < 4 ? bucket : ((std::uint64_t{bucket % 4} + 5) << (bucket / 4 - 1)) - 1;
+  }
+
 private:
   /// The two bits below the highest one choose among the four buckets of a doubling.
   static std::size_t bucket_of(std::uint64_t us) {
@@ -58,9 +62,6 @@ private:
     const std::size_t shift = std::bit_width(us) - 3;
     const std::size_t bucket = shift * 4 + (us >> shift);
     return bucket < buckets ? bucket : buckets - 1;
-  }
-  static std::uint64_t largest_in(std::size_t bucket) {
-    return bucket < 4 ? bucket : ((std::uint64_t{bucket % 4} + 5) << (bucket / 4 - 1)) - 1;
   }
 
   std::array<std::atomic<std::uint32_t>, buckets> counts_{};

@@ -10,6 +10,8 @@ namespace {
 using boost::asio::awaitable;
 using namespace std::chrono_literals;
 
+/// Only requests to the API use the store from outside an actor.
+constexpr runtime::label fast_path_sender = "api";
 constexpr auto read_limit = 5s;
 constexpr auto write_limit = 30s; ///< a write may wait for six syncs, of 4 s each on a slow disk
 
@@ -22,7 +24,7 @@ msg::view_ptr replay_client::at_once(msg::consistency how) {
 awaitable<msg::read_result> replay_client::read(msg::consistency how) {
   if (const auto view = at_once(how))
     co_return msg::read_result{view, {}};
-  auto asked = co_await ask_.ask(replay_, read_limit, msg::read_atom::value, how);
+  auto asked = co_await ask_.ask_as(fast_path_sender, replay_, read_limit, msg::read_atom::value, how);
   if (asked.value && asked.value->replaying)
     co_return msg::read_result{nullptr, std::string(serving::starting_reason)};
   if (asked)
@@ -32,7 +34,8 @@ awaitable<msg::read_result> replay_client::read(msg::consistency how) {
 
 awaitable<msg::write_result> replay_client::write(msg::transaction_ptr tx) {
   msg::encode_ahead(*tx);
-  auto asked = co_await ask_.ask(replay_, write_limit, msg::write_atom::value, std::move(tx));
+  auto asked =
+      co_await ask_.ask_as(fast_path_sender, replay_, write_limit, msg::write_atom::value, std::move(tx));
   if (asked)
     co_return std::move(*asked.value);
   msg::write_result out;

@@ -9,6 +9,7 @@ namespace holdfast::api {
 namespace {
 
 constexpr std::size_t longest_console_command = 8192;
+constexpr std::size_t longest_trace_filter = 200;
 
 class command_reader {
 public:
@@ -105,6 +106,9 @@ msg::result<console_command, console_refusal> parse_console_command(std::string_
   out.last = read.number("Last", out.last, 0, 5000);
   out.write = read.number("Write", 0, 1, any);
   out.actor = msg::text_at(doc, "Actor");
+  out.filter = msg::text_at(doc, "Filter");
+  if (out.filter.size() > longest_trace_filter)
+    read.defect = "Filter has at most 200 bytes";
   out.count = read.number("Count", out.count, 1, 5000);
   out.per_second = read.number("PerSecond", out.per_second, 1, 300);
   out.span = read.span("ForMs", out.span, 1, hour_ms / 12);

@@ -26,6 +26,7 @@ struct console_command {
   std::uint64_t last = 200;
   std::uint64_t write = 0;
   std::string actor;
+  std::string filter;
   std::uint64_t count = 200;
   std::uint64_t per_second = 100;
   std::chrono::milliseconds span{15'000};

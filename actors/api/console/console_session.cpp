@@ -174,7 +174,7 @@ awaitable<std::string> console_session::carry_out(const console_command& command
   } else if (meant && command.what == verb::history) {
     co_return co_await tell_history(command);
   } else if (meant && command.what == verb::trace_actor) {
-    co_return co_await begin_trace(command);
+    co_return begin_trace(command);
   } else if (meant && command.what == verb::trace_write) {
     co_await trace_write(command);
   } else if (meant) {

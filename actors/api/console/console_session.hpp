@@ -70,9 +70,8 @@ private:
   // console_trace.cpp
   boost::asio::awaitable<void> trace_write(const console_command& command);
   void trace_slowest(const console_command& command);
-  boost::asio::awaitable<std::string> begin_trace(const console_command& command);
-  boost::asio::awaitable<void> trace_actor(console_command command, runtime::card_ptr card,
-                                           std::map<std::uint64_t, std::string> names);
+  [[nodiscard]] std::string begin_trace(const console_command& command);
+  boost::asio::awaitable<void> trace_actor(console_command command, runtime::card_ptr card);
 
   console_services& with_;
   boost::asio::any_io_executor loop_;

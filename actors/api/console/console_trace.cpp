@@ -1,7 +1,8 @@
 // The part of a console's session that looks inside: the steps of a write, the slowest writes, and the messages of an actor.
 #include "actors/api/console/console_session.hpp"
 
-#include "actors/runtime/message_recorder.hpp"
+#include "actors/protocol/inspection/actor_names.hpp"
+#include "actors/runtime/inspection/message_trace.hpp"
 #include "util/json_text.hpp"
 #include "util/utf8_repair.hpp"
 
@@ -79,53 +80,47 @@ void console_session::trace_slowest(const console_command& command) {
 }
 
 /// Empty, or why not.
-awaitable<std::string> console_session::begin_trace(const console_command& command) {
-  const auto rows = co_await with_.system.node.actors();
-  std::map<std::uint64_t, std::string> names;
-  for (const auto& row : rows)
-    names[row.id] = row.name;
-  const auto cards = with_.directory->cards();
-  const auto card = std::ranges::find_if(cards, [&](const runtime::card_ptr& one) {
-    const auto named = names.find(one->row().id);
-    return one->name() == command.actor || (named != names.end() && named->second == command.actor);
-  });
-  if (card == cards.end())
-    co_return "there is no actor " + command.actor;
+std::string console_session::begin_trace(const console_command& command) {
+  const auto cards = protocol::find_actors(*with_.directory, members_, command.actor);
+  if (cards.empty())
+    return protocol::no_such_actor(command.actor);
   if (traces_.size() >= most_traces || !traces_.emplace(command.id, true).second)
-    co_return "a stream allows at most four traces, each with a unique Id: stop one";
-  start(trace_actor(command, *card, std::move(names)));
-  co_return std::string();
+    return "a stream allows at most four traces, each with a unique Id: stop one";
+  start(trace_actor(command, cards.front()));
+  return {};
 }
 
-/// It reads what the actor records anyway, so a trace costs the actor nothing.
-awaitable<void> console_session::trace_actor(console_command command, runtime::card_ptr card,
-                                             std::map<std::uint64_t, std::string> names) {
-  const auto& recorder = card->recorder();
+awaitable<void> console_session::trace_actor(console_command command, runtime::card_ptr card) {
+  const auto trace = std::make_shared<runtime::message_trace>(command.filter);
+  card->recorder().subscribe(trace);
   const auto began = steady::now();
-  const auto kept = std::min<std::uint64_t>(recorder.count(), runtime::message_recorder::kept);
-  const auto first = recorder.count() - kept;
-  std::uint64_t seen = first;
+  std::uint64_t matched = 0;
   std::uint64_t shown = 0;
   while (!ended_ && traces_[command.id] && who_->superuser()) {
     const auto lasted = std::chrono::duration_cast<std::chrono::milliseconds>(steady::now() - began);
-    const auto allowed = std::min(
-        command.count, kept + command.per_second * static_cast<std::uint64_t>(lasted.count()) / 1000);
+    const auto allowed =
+        std::min(command.count, runtime::message_recorder::kept +
+                                    command.per_second * static_cast<std::uint64_t>(lasted.count()) / 1000);
     const wall_times wall;
-    for (const auto& message : recorder.last(seen)) {
-      seen = message.number;
-      if (shown >= allowed || out_.congested())
+    const auto batch = trace->take();
+    matched += batch.entries.size() + batch.dropped;
+    const bool congested = out_.congested();
+    for (const auto& [message, from] : batch.entries) {
+      if (shown >= allowed || congested)
         continue;
       ++shown;
-      const auto sender = message.sender == 0 ? names.end() : names.find(message.sender);
       out_.send("message",
                 msg::json_object()
                     .number("Id", command.id)
                     .text("Actor", command.actor)
                     .text("Word", runtime::word_text(message.word))
-                    .text("From", sender != names.end() ? sender->second : std::string())
+                    .text("From", protocol::with_member_names(from, members_))
                     .raw("AtUs", wall.us(message.began_ns))
                     .raw("WaitedUs", std::to_string(message.waited_ns < 0 ? -1 : message.waited_ns / 1000))
                     .raw("TookUs", std::to_string(message.took_ns / 1000))
+                    .text("Task", runtime::label_text(message.task))
+                    .text("Awaited", runtime::label_text(message.awaited))
+                    .raw("AwaitedUs", std::to_string(message.awaited == nullptr ? 0 : message.awaited_ns / 1000))
                     .take());
     }
     if (shown >= command.count || lasted >= command.span)
@@ -137,7 +132,7 @@ awaitable<void> console_session::trace_actor(console_command command, runtime::c
                           .number("Id", command.id)
                           .text("Actor", command.actor)
                           .number("Shown", shown)
-                          .number("LeftOut", seen - first - shown)
+                          .number("LeftOut", matched - shown)
                           .take());
 }
 

@@ -93,7 +93,7 @@ TEST_CASE("console: an actor's recorder keeps its last messages, their words and
   runtime::message_recorder recorder;
   const auto before = recorder.times().take();
   for (std::uint64_t number = 1; number <= 100; ++number) {
-    recorder.begins(&recorder, number % 2, 9, static_cast<std::int64_t>(number));
+    recorder.begins(&recorder, number % 2, "api", static_cast<std::int64_t>(number));
     CHECK(recorder.now().number == number);
     recorder.handled(number < 99 ? 10'000 : 40'000'000);
   }
