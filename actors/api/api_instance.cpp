@@ -129,6 +129,8 @@ void api_instance::open(const boost::asio::any_io_executor& loop) {
 awaitable<void> api_instance::handle(std::shared_ptr<net::http_exchange> exchange) {
   const auto self = shared_from_this();
   const auto& head = exchange->head();
+  const auto* found = router_.find(head.method, head.path).found;
+  runtime::name_task(found != nullptr ? found->name : "unknown route", head.peer);
   // Checked on the member that the browser talks to. A member that gets the request from there is asked under
   // another host name.
   if (head.peer_node.empty() && forged_by_page(head)) {

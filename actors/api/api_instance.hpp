@@ -101,6 +101,7 @@ private:
     bool events_congested() const override { return of.events_.congested(); }
     bool held() const override { return of.parts_.tasks->held(); }
     void count_requests(std::uint64_t requests) override { of.parts_.tasks->count(requests); }
+    runtime::actor_card* card() const override { return &of.parts_.tasks->card(); }
 
     api_instance& of;
   };

@@ -33,7 +33,8 @@ public:
         [server = server_, self = caf::actor_cast<caf::actor>(this)](const std::exception_ptr& thrown) {
           log_index_failure(thrown);
           caf::anon_send_exit(self, caf::exit_reason::unhandled_exception);
-        });
+        },
+        {"path index"});
     return {[this](msg::changes_atom, const msg::changes_ptr& batch) {
       if (!batch || batch->empty())
         server_->discard_index();

@@ -1,5 +1,6 @@
 #include "actors/boot/boot_server.hpp"
 
+#include "actors/runtime/inspection/waits.hpp"
 #include "actors/serving/amended_exchange.hpp"
 #include "actors/serving/metered_work.hpp"
 #include "actors/serving/port_metrics.hpp"
@@ -413,6 +414,8 @@ void boot_server::log_failure(const net::http_head& head, const error_body& erro
 runtime::task boot_server::handle(exchange_ptr exchange, bool on_api_port) {
   exchange = with_amended_responses(std::move(exchange), boot_measurement(parts_.node.other_requests));
   const auto& head = exchange->head();
+  runtime::name_task("GET boot file");
+  runtime::set_task_user(std::string_view(head.peer).substr(0, head.peer.rfind(':')));
   auto refusal = refusal_for_role(head);
   if (!on_api_port)
     note_client(head);

@@ -2,6 +2,7 @@
 
 #include "actors/cluster/own_record.hpp"
 #include "actors/runtime/clock.hpp"
+#include "actors/runtime/inspection/waits.hpp"
 #include "actors/runtime/tasks.hpp"
 #include "util/log_line.hpp"
 
@@ -157,6 +158,7 @@ void cluster::note_upgrade() {
 awaitable<msg::cluster_answer_ptr> cluster::answer(msg::cluster_call call) {
   const auto self = shared_from_this();
   const auto name = name_of(call);
+  runtime::name_task(runtime::intern(name));
   const auto hand = [this](auto&& one) { return hand_on(std::forward<decltype(one)>(one)); };
   msg::cluster_answer out;
   const auto changes = node_.changes();

@@ -1,6 +1,7 @@
 #include "actors/cluster/member_client.hpp"
 
 #include "actors/protocol/member_protocol.hpp"
+#include "actors/runtime/inspection/waits.hpp"
 #include "net/http/http_client.hpp"
 #include "util/ip_text.hpp"
 #include "util/json_text.hpp"
@@ -48,6 +49,8 @@ awaitable<msg::cluster_answer> member_client::ask(const msg::member_record& who,
   request.headers.emplace_back("Content-Type", "application/json");
   request.body = protocol::encode_request(call);
   const auto where = *url;
+  const runtime::waiting_for waiting("the relayed command", "api", who.consensus_id, {},
+                                     "POST system/consensus/member");
   const auto response = co_await client().send(where, request, time, std::size_t{1} << 20);
   if (response.failure.sent)
     co_return refused(outcome::unknown,

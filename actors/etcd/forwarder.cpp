@@ -2,6 +2,7 @@
 
 #include "actors/etcd/call_records.hpp"
 #include "actors/etcd/etcd_actor.hpp"
+#include "actors/runtime/inspection/waits.hpp"
 #include "actors/serving/member_client.hpp"
 #include "crypto/digest.hpp"
 #include "store/system_secrets.hpp"
@@ -149,6 +150,8 @@ awaitable<bool> forwarder::send(const std::vector<call_ptr>& batch) {
   request.cancel = std::make_shared<net::client_cancel>();
   const auto entry = flights_.insert(flights_.end(), {shared_.role.active_id(), request.cancel});
   std::shared_ptr<void> in_flight(nullptr, [this, entry](void*) { flights_.erase(entry); });
+  const runtime::waiting_for waiting("the forwarded batch", "etcd", shared_.role.active_id(), {},
+                                     "forwarded batch");
   auto posting = client_->send(*url, std::move(request), post_time, 2 * limits::buffered);
   const auto response = co_await std::move(posting);
   in_flight.reset();
@@ -225,6 +228,7 @@ runtime::task forwarder::cancel_late_batches() {
 
 runtime::task forwarder::receive(std::shared_ptr<net::http_exchange> exchange) {
   const auto& head = exchange->head();
+  runtime::name_task("forwarded batch", head.peer);
   const auto& role = shared_.role;
   auto state = co_await shared_.source.applied();
   const bool from_member = state && !key_in(*state).empty() &&

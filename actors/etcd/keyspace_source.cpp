@@ -1,6 +1,7 @@
 #include "actors/etcd/keyspace_source.hpp"
 
 #include "actors/etcd/context.hpp"
+#include "actors/runtime/inspection/waits.hpp"
 #include "etcd/status.hpp"
 #include "objects/access/identity.hpp"
 
@@ -60,6 +61,7 @@ boost::asio::awaitable<state_ptr> keyspace_source::confirmed(runtime::clock::tim
     start_task_(run_round(next_round_));
   }
   const auto round = next_round_;
+  const runtime::waiting_for waiting("a confirmed read", "etcd", {}, {}, "read round");
   co_await round->changed(0, deadline);
   co_return round->get();
 }

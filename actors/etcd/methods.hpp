@@ -25,6 +25,12 @@ struct method {
   service handler;
   int request_field = 0; ///< of pb::Request
 
+  /// The paths are literals, so they end with a null character.
+  [[nodiscard]] const char* task_name() const {
+    return handler == service::health    ? "/health"
+           : handler == service::version ? "/version"
+                                         : grpc_path.data();
+  }
   [[nodiscard]] bool streams() const { return handler == service::keep_alive || handler == service::watch; }
   [[nodiscard]] bool needs_login() const { return handler < service::member_list; }
 };

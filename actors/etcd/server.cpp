@@ -46,27 +46,29 @@ server::server(etcd_parts parts, std::shared_ptr<client_budgets> budgets,
                std::shared_ptr<runtime::task_scope> tasks, std::function<void()> on_failure)
     : tasks_(std::move(tasks)), executor_(tasks_->executor()), on_failure_(std::move(on_failure)),
       shared_(std::move(parts), std::move(budgets),
-              [this](runtime::task work) { start_background(std::move(work)); }) {}
+              [this](runtime::task work) { start_background("read round", std::move(work)); }) {}
 
 void server::open() {
-  start_background(follow_role(*shared_.parts.node.routing));
-  start_background(follow_role(*shared_.parts.node.place));
-  start_background(sequencer_.run());
-  start_background(sequencer_.renew_leases());
+  start_background("cluster role", follow_role(*shared_.parts.node.routing));
+  start_background("pair role", follow_role(*shared_.parts.node.place));
+  start_background("sequencer", sequencer_.run());
+  start_background("lease renewals", sequencer_.renew_leases());
   for (const auto lane : call_lanes)
     for (int flight = 0; flight < batches_in_flight; ++flight)
-      start_background(forwarder_.send_batches(lane));
-  start_background(forwarder_.cancel_late_batches());
-  start_background(watches_.follow_store());
-  start_background(announce());
-  start_background(watch_quota());
+      start_background("forwarder", forwarder_.send_batches(lane));
+  start_background("forwarder timeouts", forwarder_.cancel_late_batches());
+  start_background("watch events", watches_.follow_store());
+  start_background("port announcement", announce());
+  start_background("quota check", watch_quota());
 }
 
-void server::start_background(runtime::task work) {
-  runtime::spawn(executor_, std::move(work), [self = shared_from_this()](const std::exception_ptr& thrown) {
-    if (thrown && log_task_failure(thrown))
-      self->on_failure_();
-  });
+void server::start_background(runtime::label name, runtime::task work) {
+  runtime::spawn(executor_, std::move(work),
+                 [self = shared_from_this()](const std::exception_ptr& thrown) {
+                   if (thrown && log_task_failure(thrown))
+                     self->on_failure_();
+                 },
+                 {name});
 }
 
 void server::start(const rpc_ptr& call) {

@@ -26,7 +26,7 @@ public:
   boost::asio::awaitable<status> run_as_system(pb::Request request);
 
 private:
-  void start_background(runtime::task work);
+  void start_background(runtime::label name, runtime::task work);
   template <class Value>
   runtime::task follow_role(runtime::watched_value<Value>& watched);
   runtime::task announce();

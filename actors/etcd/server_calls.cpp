@@ -5,6 +5,7 @@
 #include "actors/etcd/call_records.hpp"
 #include "actors/etcd/member_info.hpp"
 #include "actors/etcd/plantable.hpp"
+#include "actors/runtime/inspection/waits.hpp"
 #include "actors/serving/port_metrics.hpp"
 #include "actors/serving/write_book.hpp"
 #include "etcd/execute.hpp"
@@ -28,6 +29,7 @@ void send_message(rpc& call, const google::protobuf::Message& message) {
 } // namespace
 
 runtime::task server::serve(rpc_ptr call) {
+  runtime::name_task(call->what->task_name(), call->origin->peer);
   status result;
   account_ptr who;
   try {
@@ -37,6 +39,8 @@ runtime::task server::serve(rpc_ptr call) {
       throw status(errors::no_leader);
     if (call->what->needs_login())
       who = co_await log_in(*call);
+    if (who)
+      runtime::set_task_user(who->name());
     call->admit(*shared_.budgets, who ? who->name() : std::string());
     const auto handler = call->what->handler;
     if (handler == service::keyspace)

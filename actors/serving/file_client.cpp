@@ -1,5 +1,7 @@
 #include "actors/serving/file_client.hpp"
 
+#include "actors/runtime/inspection/waits.hpp"
+
 #include <boost/asio/associated_executor.hpp>
 #include <boost/asio/async_result.hpp>
 #include <boost/asio/post.hpp>
@@ -47,6 +49,7 @@ private:
 /// Waits for the one answer of a call that takes a callback.
 template <class Answer, class Begin>
 awaitable<Answer> answer_of(Begin begin) {
+  runtime::note_wait("a response", true, "transfer");
   co_return co_await boost::asio::async_initiate<const boost::asio::use_awaitable_t<>, void(Answer)>(
       [](auto handler, Begin call) {
         const auto pending =

@@ -1,5 +1,6 @@
 #include "actors/serving/node_state.hpp"
 
+#include "actors/runtime/inspection/waits.hpp"
 #include "store/virtual_ip.hpp"
 
 namespace holdfast::serving {
@@ -8,6 +9,7 @@ namespace holdfast::serving {
 boost::asio::awaitable<decision> node_state::await_decision(need wanted) const {
   using namespace std::chrono_literals;
   const auto deadline = runtime::clock::now() + 4s; // etcdctl gives up after 5 s, and should learn why
+  const runtime::waiting_for waiting("the store to catch up", "replay");
   for (auto pause = 2ms; decide(wanted) == decision::wait && runtime::clock::now() < deadline;
        pause = std::min(2 * pause, 100ms))
     co_await runtime::sleep_for(pause);

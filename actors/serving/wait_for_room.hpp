@@ -1,6 +1,7 @@
 // Lets a burst wait for a memory budget instead of failing. Event loop only.
 #pragma once
 
+#include "actors/runtime/inspection/waits.hpp"
 #include "actors/runtime/tasks.hpp"
 #include "net/http/byte_budget.hpp"
 
@@ -20,6 +21,7 @@ inline boost::asio::awaitable<bool> wait_for_room(net::byte_budget::share& share
   for (auto pause = 4ms; !share.resize(bytes); pause = std::min(2 * pause, 32ms)) {
     if (runtime::clock::now() >= deadline)
       co_return false;
+    runtime::note_wait("memory that other requests hold", true);
     co_await runtime::sleep_for(pause);
   }
   co_return true;

@@ -1,6 +1,7 @@
 #include "actors/serving/work_pool.hpp"
 
 #include "actors/runtime/clock.hpp"
+#include "actors/runtime/inspection/waits.hpp"
 #include "actors/runtime/tasks.hpp"
 #include "objects/error_body.hpp"
 #include "util/json_memory.hpp"
@@ -82,6 +83,7 @@ public:
   /// Throws msg::work_cancelled if the client leaves first.
   asio::awaitable<void> turn(const std::atomic<bool>& gone) {
     boost::system::error_code woken;
+    const runtime::waiting_for waiting("its turn on a worker thread");
     while (!called_ && !gone)
       co_await bell_.async_wait(asio::redirect_error(asio::use_awaitable, woken));
     if (!called_)

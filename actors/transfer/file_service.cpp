@@ -1,6 +1,7 @@
 #include "actors/transfer/file_service.hpp"
 
 #include "actors/runtime/clock.hpp"
+#include "actors/runtime/inspection/waits.hpp"
 #include "actors/runtime/tasks.hpp"
 #include "util/log_line.hpp"
 #include "util/wall_clock.hpp"
@@ -233,6 +234,7 @@ awaitable<Answer> file_service::until_failure(awaitable<Answer> call) {
   if (done)
     runtime::spawn(config_.executor, "file_service.call",
                    pass_answer_to<Answer>(current_, std::move(call), std::move(done)));
+  const runtime::waiting_for waiting("the file root", "transfer", {}, {}, "file_service.call");
   while (answer->version() == 0)
     co_await answer->changed(0, runtime::clock::time_point::max());
   auto out = answer->get();

@@ -4,6 +4,7 @@
 // One opens and probes the file root, so that a probe never waits behind other work.
 #pragma once
 
+#include "actors/runtime/inspection/waits.hpp"
 #include "actors/runtime/tasks.hpp"
 #include "actors/transfer/root/mount_record.hpp"
 
@@ -42,6 +43,7 @@ public:
   /// be void. Throws what it throws. Work of one lane begins in the order of the calls; but for urgent work it may overlap.
   template <class Work>
   boost::asio::awaitable<std::invoke_result_t<Work&>> run(work_lane lane, Work work) {
+    runtime::note_wait("the disk of the file root", true);
     return runtime::offload(pool(lane).get_executor(), std::move(work));
   }
 

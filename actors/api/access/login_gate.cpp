@@ -1,6 +1,7 @@
 #include "actors/api/access/login_gate.hpp"
 
 #include "actors/runtime/clock.hpp"
+#include "actors/runtime/inspection/waits.hpp"
 #include "net/address.hpp"
 #include "objects/access/identity.hpp"
 #include "objects/error_body.hpp"
@@ -86,6 +87,7 @@ awaitable<void> login_gate::wait_in_line(const login_source& from) {
   });
   if (line_.join(mine)) {
     boost::system::error_code woken;
+    const runtime::waiting_for waiting("its turn for a password check");
     co_await timer.async_wait(boost::asio::redirect_error(boost::asio::use_awaitable, woken));
   }
   if (mine.what != outcome::chosen) {

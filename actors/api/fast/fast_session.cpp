@@ -54,6 +54,7 @@ fast_path::session::answer(const std::shared_ptr<net::http_exchange>& exchange, 
   const auto* found = admits(head) ? of_.routes_.find(ctx).found : nullptr;
   if (found == nullptr || !found->fast)
     co_return std::nullopt;
+  const auto listed = requests_.begin(found->name, arrived);
   std::optional<net::http_response> out;
   try {
     if (router::needs_right(*found, ctx))

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/api/fast/fast_path.hpp"
+#include "actors/runtime/inspection/external_requests.hpp"
 #include "actors/serving/write_book.hpp"
 
 #include <string>
@@ -45,6 +46,7 @@ private:
   const api_auth::entry admitted_;
   const std::uint64_t rights_changes_;
   const std::uint64_t endings_;
+  runtime::external_requests requests_{of_.first_.shared.card(), admitted_.who->name(), "replay"};
 
   std::uint64_t answered_ = 0; ///< since the last report, as what follows
   std::uint64_t reads_ = 0;

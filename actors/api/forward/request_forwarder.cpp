@@ -2,6 +2,7 @@
 
 #include "actors/api/http/request_audit.hpp"
 #include "actors/runtime/clock.hpp"
+#include "actors/runtime/inspection/waits.hpp"
 #include "actors/runtime/tasks.hpp"
 #include "objects/etag.hpp"
 #include "util/http_status.hpp"
@@ -272,6 +273,7 @@ awaitable<void> request_forwarder::answer_somewhere(std::shared_ptr<net::http_ex
     // A removed node hears of no successor, and a client that gave up waiting would never learn the reason.
     if (closed_ || now->removed || clock::now() >= deadline || !kept->rewindable() || kept->gone())
       break;
+    const runtime::waiting_for waiting("an active member", "consensus");
     co_await config_.routing->changed(seen, std::min(deadline, clock::now() + pause));
     pause = config_.routing->version() == seen ? std::min(2 * pause, look_again) : 1ms;
     kept->rewind();
@@ -394,6 +396,9 @@ awaitable<request_forwarder::attempt> request_forwarder::send_on(kept_ptr exchan
   const auto limit = config_.answer_time + (read ? asked_to_wait(exchange->head()) : 0ms);
   bool left = false;
   try {
+    std::optional<runtime::waiting_for> waiting;
+    if (limit == config_.answer_time) // a long poll is not late
+      waiting.emplace("the forwarded request", "api", view->active_id, "", runtime::current_task_name());
     result = co_await client_->open(url, request, limit);
   } catch (const client_left&) {
     left = true;

@@ -59,6 +59,8 @@ public:
   [[nodiscard]] virtual bool held() const = 0;
   /// Adds requests of the fast path to the actor's counters.
   virtual void count_requests(std::uint64_t requests) = 0;
+  /// Of the actor. Null: there is none.
+  [[nodiscard]] virtual runtime::actor_card* card() const { return nullptr; }
 
   /// Null until the actor `cluster` has published one.
   [[nodiscard]] msg::routing_view_ptr routing() const { return node.routing->get(); }

@@ -42,12 +42,13 @@ void note_if_written(const request_context& ctx, std::int64_t received_ns, net::
     answer.headers.emplace_back(written_at_header, std::to_string(ctx.written_at));
 }
 
+constexpr std::pair<net::http_method, const char*> method_names[] = {
+    {net::http_method::get, "GET"}, {net::http_method::head, "HEAD"},   {net::http_method::post, "POST"},
+    {net::http_method::put, "PUT"}, {net::http_method::patch, "PATCH"}, {net::http_method::del, "DELETE"}};
+
 std::string allowed_methods(const router& routes, std::string_view path) {
-  using enum net::http_method;
-  const std::pair<net::http_method, const char*> methods[] = {
-      {get, "GET"}, {head, "HEAD"}, {post, "POST"}, {put, "PUT"}, {patch, "PATCH"}, {del, "DELETE"}};
   std::string out;
-  for (const auto& [method, name] : methods)
+  for (const auto& [method, name] : method_names)
     if (routes.find(method, path).found != nullptr)
       out.append(out.empty() ? "" : ", ").append(name);
   return out;
@@ -114,6 +115,9 @@ void router::add(route entry) {
   };
   if (entry.fast && std::ranges::any_of(routes_, replaces))
     return;
+  for (const auto& [method, name] : method_names)
+    if (method == entry.method)
+      entry.name = runtime::intern(name + (" " + entry.pattern));
   auto segments = compile(entry.pattern);
   auto made = std::make_unique<compiled>(compiled{std::move(entry), std::move(segments)});
   const auto& head = made->segments.front();
@@ -262,6 +266,8 @@ boost::asio::awaitable<void> router::let_in(const route* found, request_context&
     auto who = auth_.cached(head);
     if (!who)
       who = co_await auth_.authenticate(head, in_query);
+    if (who)
+      runtime::set_task_user(who->name());
     if (who && !ctx.exchange->belongs_to(who->name()))
       throw api_error(too_many_connections(head.method_name, who->name()));
     ctx.audited->who = ctx.who = std::move(who);

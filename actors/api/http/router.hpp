@@ -78,6 +78,7 @@ struct route {
   /// Its plain handler may run on the fast path (fast/fast_path.hpp): it uses the store, the clock and nothing else of the services,
   /// and writes by run_write().
   bool fast = false;
+  const char* name = nullptr; ///< of its tasks; set by the router
 };
 
 /// Turns the Authorization header into an identity, or throws api_error (401, 403).

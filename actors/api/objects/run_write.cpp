@@ -2,6 +2,7 @@
 
 #include "actors/api/objects/conditions/conditional_write.hpp"
 #include "actors/runtime/clock.hpp"
+#include "actors/runtime/inspection/waits.hpp"
 #include "crypto/digest.hpp"
 #include "objects/proposed/proposed_writes.hpp"
 #include "util/http_status.hpp"
@@ -309,6 +310,7 @@ boost::asio::awaitable<void> write_run::wait(completion_ptr what, time_point unt
   });
   boost::system::error_code woken;
   auto token = boost::asio::redirect_error(boost::asio::use_awaitable, woken);
+  const runtime::waiting_for waiting("an earlier write of the same object", "replay");
   co_await bell->async_wait(token);
 }
 

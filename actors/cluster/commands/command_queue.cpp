@@ -1,5 +1,7 @@
 #include "actors/cluster/commands/command_queue.hpp"
 
+#include "actors/runtime/inspection/waits.hpp"
+
 #include <algorithm>
 
 namespace holdfast::cluster {
@@ -16,6 +18,9 @@ boost::asio::awaitable<command_turn> command_queue::wait_for_turn(command_kind k
   while (own != all->list.begin()) {
     if (runtime::clock::now() >= deadline)
       co_return command_turn();
+    const auto& first = all->list.front();
+    const runtime::waiting_for waiting("its turn", "cluster", {},
+                                       "while the cluster is busy " + first.activity, nullptr, first.request);
     co_await all->departures.changed(all->departures.version(), deadline);
   }
   co_return turn;

@@ -38,6 +38,8 @@ private:
   struct entry {
     command_kind kind;
     std::string activity;
+    std::uint64_t request = runtime::current_request();
+    runtime::clock::time_point arrived = runtime::clock::now();
   };
   struct entries {
     std::list<entry> list; ///< the first one has the turn

@@ -58,10 +58,12 @@ awaitable<command_result> command_runner::run(const command& what) {
     }
     assert(what.activity.empty() || known_.commands.runs(what.kind));
     if (const auto* pause = std::get_if<step::wait>(&next)) {
-      if (runtime::clock::now() - began >= pause->limit)
+      if (runtime::clock::now() - began >= pause->limit) {
         response = pause->refusal;
-      else
-        co_await runtime::sleep_for(20ms);
+        break;
+      }
+      const runtime::waiting_for waiting("this to end:", nullptr, {}, pause->refusal.messages.front());
+      co_await runtime::sleep_for(20ms);
     } else if (auto* change = std::get_if<step::commit>(&next)) {
       response = co_await commit(std::move(*change), result, conflicts);
     } else if (const auto* members = std::get_if<raft::membership_change>(&next)) {

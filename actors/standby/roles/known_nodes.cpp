@@ -166,7 +166,8 @@ void known_nodes::begin_question(const std::string& node) {
                    found->second.asking = false;
                    if (found->second.answered < found->second.asked && url == found->second.moved_to)
                      found->second.moved_to.clear(); // an old claim, perhaps
-                 });
+                 },
+                 {"known_nodes.probe"});
 }
 
 awaitable<void> known_nodes::question(std::string node, msg::standby_record record) {

@@ -2,6 +2,7 @@
 #include "actors/transfer/links/puller.hpp"
 
 #include "actors/runtime/clock.hpp"
+#include "actors/runtime/inspection/waits.hpp"
 #include "net/peer/peer_link.hpp"
 #include "util/http_status.hpp"
 #include "util/wall_clock.hpp"
@@ -180,6 +181,7 @@ awaitable<std::unique_ptr<net::client_stream>> puller::ask(question what) {
   // An answer begins with its first byte, and a client may be slow to send that.
   const std::chrono::milliseconds patience =
       what.target.starts_with("in/") ? upload_patience : answer_patience;
+  const runtime::waiting_for waiting("file content", "transfer", what.member);
   auto answer = co_await client_->open(where, request, patience);
   if (answer.failure) {
     facts_.status.trouble = "member " + name + " sent no content: " + answer.failure.message;
@@ -217,6 +219,7 @@ awaitable<bool> puller::take_bytes(copy_ptr one, net::client_stream& from) {
       const bool waits = grows || (one->what->size > 4 * pulled_piece &&
                                    (at == first || at + pulled_piece >= one->what->size));
       const std::chrono::milliseconds patience = waits ? upload_patience : pull_plan::stuck_after;
+      const runtime::waiting_for waiting("file content", "transfer", one->from);
       const auto came = co_await from.read_some(room, patience);
       if (!came || facts_.closed)
         co_return false;

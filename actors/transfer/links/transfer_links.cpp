@@ -1,6 +1,7 @@
 #include "actors/transfer/links/transfer_links.hpp"
 
 #include "actors/runtime/clock.hpp"
+#include "actors/runtime/inspection/waits.hpp"
 #include "actors/transfer/links/upload_rules.hpp"
 #include "actors/transfer/member_events.hpp"
 
@@ -257,6 +258,7 @@ awaitable<std::vector<std::string>> transfer_links::majority_of(std::vector<msg:
                                                                 bool own) {
   std::ranges::sort(ids);
   ids.erase(std::ranges::unique(ids).begin(), ids.end());
+  const runtime::waiting_for waiting("a majority of the members to hold the content");
   counted known;
   while (!facts_.closed) {
     if (known.doubts != doubts_ || steady::now() - known.since > counted_for) {

@@ -191,6 +191,7 @@ std::vector<msg::upload_copies> upload_book::copies() const {
 awaitable<msg::file_refusal> upload_book::let_others_follow(upload_ptr one, std::uint64_t reach) {
   if (facts_.setup->alone || reach < offered_from)
     co_return msg::file_refusal{};
+  const runtime::waiting_for waiting("a majority of the members to copy the upload");
   for (;;) {
     const auto now = steady::now();
     auto why = end_of(*one);
