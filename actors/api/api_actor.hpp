@@ -4,6 +4,7 @@
 #pragma once
 
 #include "actors/api/api_listener.hpp"
+#include "actors/runtime/inspection/actor_state.hpp"
 #include "actors/runtime/task_actor.hpp"
 #include "messages/actors.hpp"
 #include "messages/console_actor.hpp"
@@ -33,6 +34,8 @@ public:
   behavior_type make_behavior() override;
 
 protected:
+  void describe_state(runtime::actor_state& out) const override { instance_->describe_state(out); }
+
   void abandon() override;
 
 private:

@@ -13,6 +13,7 @@
 #include "actors/api/system/readiness.hpp"
 #include "actors/protocol/health_json.hpp"
 #include "actors/runtime/clock.hpp"
+#include "actors/runtime/inspection/actor_state.hpp"
 #include "actors/runtime/tasks.hpp"
 #include "actors/serving/port_metrics.hpp"
 #include "objects/bootstrap.hpp"
@@ -443,6 +444,14 @@ awaitable<void> api_instance::keep_house() {
     if (again_soon)
       co_await rest(100ms);
   }
+}
+
+void api_instance::describe_state(runtime::actor_state& out) const {
+  out.add("role", "{}", serving::name_of(shared_.node.role()));
+  out.add("clients", "{} connections, {} event streams, {} consoles, {} downloads", system_.node.http().open,
+          events_.size(), console_.open, shared_.memory.downloads);
+  out.add("buffers", "{} bytes of requests, {} of unread responses", shared_.memory.bodies.bytes(),
+          shared_.memory.streamed.bytes());
 }
 
 } // namespace holdfast::api

@@ -20,6 +20,7 @@
 #include "actors/api/system/node_client.hpp"
 #include "actors/api/system/system_services.hpp"
 #include "actors/runtime/clock.hpp"
+#include "actors/runtime/inspection/actor_state.hpp"
 #include "actors/serving/file_client.hpp"
 #include "actors/serving/work_pool.hpp"
 #include "messages/notice.hpp"
@@ -84,6 +85,7 @@ public:
   /// For the actor `health`. Never throws.
   boost::asio::awaitable<msg::api_report> report();
 
+  void describe_state(runtime::actor_state& out) const;
   [[nodiscard]] bool filled() const { return filled_; }
   [[nodiscard]] first_loop_services& shared() { return shared_; }
   [[nodiscard]] api_auth& auth() { return auth_; }

@@ -1,5 +1,6 @@
 #include "actors/boot/boot_actor.hpp"
 
+#include "actors/runtime/inspection/actor_state.hpp"
 #include "actors/runtime/task_actor.hpp"
 #include "actors/serving/port_metrics.hpp"
 #include "util/limit_values.hpp"
@@ -42,6 +43,8 @@ public:
   }
 
 protected:
+  void describe_state(runtime::actor_state& out) const override { server_->describe_state(out); }
+
   void abandon() override {
     port_->detach(server_);
     if (server_)

@@ -4,6 +4,7 @@
 
 #include "actors/boot/content_cache.hpp"
 #include "actors/boot/lookup_thread.hpp"
+#include "actors/runtime/inspection/actor_state.hpp"
 #include "actors/runtime/tasks.hpp"
 #include "actors/serving/download_rules.hpp"
 #include "actors/serving/file_client.hpp"
@@ -37,6 +38,10 @@ public:
   runtime::task follow_store();
   /// The store was loaded anew, so equal revisions may stand for other objects.
   void discard_index() { discard_ = true; }
+  void describe_state(runtime::actor_state& out) const {
+    out.add("role", "{}", serving::name_of(parts_.node.role()));
+    out.add("clients", "{} recent addresses, {} requests being looked up", clients_.size(), waiting_);
+  }
   void close() { closed_ = true; }
 
 private:

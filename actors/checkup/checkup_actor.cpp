@@ -3,6 +3,7 @@
 #include "actors/checkup/check_program.hpp"
 #include "actors/checkup/link_carrier.hpp"
 #include "actors/runtime/counting_actor.hpp"
+#include "actors/runtime/inspection/actor_state.hpp"
 #include "nodefiles/service_files.hpp"
 #include "util/log_line.hpp"
 
@@ -29,6 +30,19 @@ public:
   }
 
 protected:
+  void describe_state(runtime::actor_state& out) const override {
+    out.add("log disk", "{} of {} MiB free, sync p99 {} us", vitals_.disk_free >> 20U, vitals_.disk_size >> 20U,
+            vitals_.sync_p99_us);
+    out.add("interface", "{}{}", interface_, vitals_.dead_link.empty() ? "" : ", no carrier");
+    for (const auto& service : vitals_.services)
+      out.add("service " + service.name, "{}, {} restarts", service.state, service.restarts);
+    if (!config_.program.empty())
+      out.add("health check", "{}, {} failures in a row", config_.program, vitals_.check_failures);
+    if (run_) // its end is noticed only at the next tick
+      out.waits_for({"the health check", nullptr, {}, config_.program},
+                    std::chrono::steady_clock::now() - (next_check_ - check_every) - look_every);
+  }
+
   void abandon() override {
     run_.reset();
     config_.consensus = nullptr;

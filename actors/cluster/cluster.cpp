@@ -2,6 +2,7 @@
 
 #include "actors/cluster/own_record.hpp"
 #include "actors/runtime/clock.hpp"
+#include "actors/runtime/inspection/actor_state.hpp"
 #include "actors/runtime/inspection/waits.hpp"
 #include "actors/runtime/tasks.hpp"
 #include "util/log_line.hpp"
@@ -211,6 +212,17 @@ void cluster::on_newcomer_down(const std::string& raft_id, const std::string& re
       .with("advice", "see the log of that node; it becomes a voter once its store has run for 5 s")
       .journal("Promotion to voter is delayed because " + what + ".")
       .warn();
+}
+
+void cluster::describe_state(runtime::actor_state& out) const {
+  const auto& members = known_.members();
+  out.add("members", "{} as of entry {}{}", members.members.size(), members.index, members.joint ? ", changing" : "");
+  out.add("starts", "{}", known_.starts);
+  known_.commands.describe_state(out);
+  if (known_.join)
+    out.waits_for({"a vote, which completes this node's join"});
+  if (!known_.vote_waits.empty())
+    out.waits_for({"a new member:", nullptr, {}, known_.vote_waits});
 }
 
 } // namespace holdfast::cluster

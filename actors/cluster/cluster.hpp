@@ -24,6 +24,7 @@
 #include "actors/cluster/upkeep/trust_watch.hpp"
 #include "actors/cluster/upkeep/upkeep.hpp"
 #include "actors/cluster/vip_calls.hpp"
+#include "actors/runtime/inspection/actor_state.hpp"
 
 #include <memory>
 
@@ -37,6 +38,7 @@ public:
   void start();
   /// Runs on with the roots and the token of a synchronous pair. An empty string, or why they could not be written.
   boost::asio::awaitable<std::string> keep_trust(std::vector<msg::trust_root> roots, std::string token);
+  void describe_state(runtime::actor_state& out) const;
   /// The actor exits. Leaves what the next run starts from.
   void close();
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/cluster/cluster.hpp"
+#include "actors/runtime/inspection/actor_state.hpp"
 #include "actors/runtime/task_actor.hpp"
 #include "messages/supervision.hpp"
 
@@ -21,6 +22,8 @@ public:
   behavior_type make_behavior() override;
 
 protected:
+  void describe_state(runtime::actor_state& out) const override { cluster_->describe_state(out); }
+
   void abandon() override;
 
 private:

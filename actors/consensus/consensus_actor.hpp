@@ -85,6 +85,7 @@ public:
   behavior_type make_behavior() override;
 
 protected:
+  void describe_state(runtime::actor_state& out) const override;
   void abandon() override;
 
 private:
@@ -180,6 +181,7 @@ private:
   [[nodiscard]] raft::duration slow_write_time(raft::node_id follower) const;
   [[nodiscard]] bool lacks_space_for_writes() const;
   void share_capacities();
+  void describe_followers(runtime::actor_state& out) const;
   [[nodiscard]] std::uint64_t unheard_members() const;
 
   consensus_config config_;

@@ -2,6 +2,7 @@
 
 #include "actors/etcd/server.hpp"
 #include "actors/etcd/transport.hpp"
+#include "actors/runtime/inspection/actor_state.hpp"
 #include "actors/runtime/task_actor.hpp"
 
 #include <google/protobuf/stubs/logging.h>
@@ -35,6 +36,8 @@ public:
   }
 
 protected:
+  void describe_state(runtime::actor_state& out) const override { server_->describe_state(out); }
+
   void abandon() override {
     listener_->actor.detach(server_);
     server_.reset();

@@ -1,6 +1,7 @@
 // The server's life and background tasks. server_calls.cpp has the calls.
 #include "actors/etcd/server.hpp"
 
+#include "actors/runtime/inspection/actor_state.hpp"
 #include "util/error_table.hpp"
 #include "util/log_line.hpp"
 
@@ -119,8 +120,10 @@ runtime::task server::announce() {
 
 runtime::task server::watch_quota() {
   for (;;) {
-    if (const auto state = co_await shared_.source.applied())
-      report_quota(state->keys.head);
+    if (const auto state = co_await shared_.source.applied()) {
+      head_ = state->keys.head;
+      report_quota(head_);
+    }
     co_await runtime::sleep_for(std::chrono::seconds(1));
   }
 }
@@ -140,6 +143,17 @@ boost::asio::awaitable<status> server::run_as_system(pb::Request request) {
   }
   status success;
   co_return success;
+}
+
+void server::describe_state(runtime::actor_state& out) const {
+  const auto& used = *shared_.budgets;
+  out.add("role", "{}", serving::name_of(shared_.parts.node.role()));
+  out.add("keys", "revision {}, compacted {}, {} of {} bytes", head_.revision, head_.compacted,
+          head_.live_bytes, head_.quota);
+  out.add("clients", "{} calls, {} watches, {} renewal streams", used.calls.bytes(), used.watches.bytes(),
+          used.renewal_calls.bytes());
+  out.add("buffers", "{} bytes of requests, {} of unread responses", used.requests.bytes(),
+          used.responses.bytes());
 }
 
 } // namespace holdfast::etcd

@@ -4,6 +4,7 @@
 #include "actors/etcd/forwarder.hpp"
 #include "actors/etcd/sequencer.hpp"
 #include "actors/etcd/watch_service.hpp"
+#include "actors/runtime/inspection/actor_state.hpp"
 #include "etcd/validate.hpp"
 
 namespace holdfast::etcd {
@@ -16,6 +17,7 @@ public:
 
   /// Starts the background tasks. Called once.
   void open();
+  void describe_state(runtime::actor_state& out) const;
   void note_change() { shared_.source.note_change(); }
 
   void start(const rpc_ptr& call);
@@ -47,6 +49,7 @@ private:
   std::shared_ptr<runtime::task_scope> tasks_;
   boost::asio::any_io_executor executor_;
   std::function<void()> on_failure_;
+  head_record head_; ///< as watch_quota() last saw it
   context shared_;
   call_queue queue_{shared_.role};
   sequencer sequencer_{shared_, queue_};

@@ -1,6 +1,7 @@
 #include "actors/health/health_actor.hpp"
 
 #include "actors/runtime/counting_actor.hpp"
+#include "actors/runtime/inspection/actor_state.hpp"
 #include "actors/runtime/task_actor.hpp"
 
 namespace holdfast::node {
@@ -27,6 +28,8 @@ public:
   }
 
 protected:
+  void describe_state(runtime::actor_state& out) const override { monitor_->describe_state(out); }
+
   void abandon() override {
     monitor_.reset();
     life_.reset();

@@ -2,6 +2,7 @@
 
 #include "actors/protocol/standby_json.hpp"
 #include "actors/runtime/clock.hpp"
+#include "actors/runtime/inspection/actor_state.hpp"
 #include "util/log_line.hpp"
 #include "util/utf8_repair.hpp"
 #include "util/wall_clock.hpp"
@@ -265,6 +266,14 @@ boost::asio::awaitable<msg::health_answer_ptr> health_monitor::answer(msg::healt
   out.clock_offset_us = clock_.offset_us;
   out.clock_error_us = clock_.error_us;
   co_return std::make_shared<const msg::health_answer>(std::move(out));
+}
+
+void health_monitor::describe_state(runtime::actor_state& out) const {
+  out.add("samples", "{}", looks_);
+  if (!health_)
+    return;
+  out.add("last sample", "{} ms ago", runtime::in_ms(steady::now() - looked_));
+  out.add("unresponsive", "{}", fmt::join(health_->unresponsive, ", "));
 }
 
 } // namespace holdfast::node

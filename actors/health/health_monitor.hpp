@@ -11,6 +11,7 @@
 #include "actors/runtime/actor_directory.hpp"
 #include "actors/runtime/asker.hpp"
 #include "actors/runtime/clock.hpp"
+#include "actors/runtime/inspection/actor_state.hpp"
 #include "actors/runtime/watched_value.hpp"
 #include "findings/finding_book.hpp"
 #include "messages/console_actor.hpp"
@@ -51,6 +52,7 @@ public:
   boost::asio::awaitable<msg::health_answer_ptr> answer(msg::health_query query);
   /// A new report, with all but `api`.
   boost::asio::awaitable<msg::member_health_ptr> report();
+  void describe_state(runtime::actor_state& out) const;
   [[nodiscard]] const health_source& source() const { return config_.source; }
 
 private:

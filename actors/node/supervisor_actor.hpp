@@ -79,6 +79,7 @@ public:
   caf::invoke_message_result consume(caf::mailbox_element& element) override;
 
 protected:
+  void describe_state(runtime::actor_state& out) const override;
   void abandon() override;
 
 private:

@@ -1,6 +1,7 @@
 // The part of the supervisor that reports this member's actors, and decides and performs repairs (architecture §2).
 #include "actors/node/supervisor_actor.hpp"
 
+#include "actors/runtime/inspection/actor_state.hpp"
 #include "util/log_line.hpp"
 
 #include <algorithm>
@@ -308,6 +309,21 @@ void supervisor_impl::perform(const msg::repair_order& order, const std::string&
     // A stop in order needs consensus to hand over, and every thread to end its actors.
     return config_.restart_daemon(status.condition != actor_condition::blocked, status.reason);
   }
+}
+
+void supervisor_impl::describe_state(runtime::actor_state& out) const {
+  std::map<std::string, std::vector<std::string>> by_condition;
+  for (std::size_t at = 0; at < groups_.size(); ++at) {
+    const auto& group = groups_[at];
+    by_condition[group.failed                        ? "failed"
+                 : group.stopping || all_gone(group) ? "restarting"
+                                                     : "started"]
+        .push_back(config_.groups[at].name);
+  }
+  for (const auto& [condition, names] : by_condition)
+    out.add(condition, "{}", fmt::join(names, ", "));
+  for (const auto& [id, peer] : peers_)
+    out.add("supervisor of " + id, "reported {} ms ago", (elapsed_ - peer.heard).count());
 }
 
 } // namespace holdfast::node

@@ -61,6 +61,7 @@ public:
   }
 
 protected:
+  void describe_state(runtime::actor_state& out) const override;
   void abandon() override { links_.reset(); }
 
 private:

@@ -75,6 +75,7 @@ public:
   behavior_type make_behavior() override;
 
 protected:
+  void describe_state(runtime::actor_state& out) const override;
   void abandon() override;
 
 private:

@@ -2,12 +2,14 @@
 
 #include "actors/rotation/token_plan.hpp"
 #include "actors/runtime/clock.hpp"
+#include "actors/runtime/inspection/actor_state.hpp"
 #include "actors/runtime/tasks.hpp"
 #include "crypto/api_token.hpp"
 #include "crypto/random.hpp"
 #include "util/log_line.hpp"
 #include "util/wall_clock.hpp"
 
+#include <fmt/chrono.h>
 #include <algorithm>
 #include <cstdlib>
 #include <map>
@@ -314,6 +316,23 @@ std::string root_rotation::clock_trouble() const {
   return "the clock of this node is " + std::to_string(minutes) + " minutes " +
          (off > 0ms ? "behind" : "ahead of") +
          " those of the other members: synchronize it (NTP); until then no root is replaced";
+}
+
+void root_rotation::describe_state(runtime::actor_state& out) const {
+  out.add("role", "{}", active_ ? "decides the rotations" : "idle: the active member decides");
+  if (!active_ || picture_.roots.empty())
+    return;
+  const auto utc = [](wall_time time) {
+    return fmt::format("{:%F %T} UTC", fmt::gmtime(std::chrono::system_clock::to_time_t(time)));
+  };
+  const auto& signs = picture_.roots.front();
+  const auto newest = std::ranges::max(picture_.roots, {}, &root_dates::number);
+  out.add("next rotation", "{}", utc(newest.made + config_.options.root_rotation));
+  for (const auto& root : picture_.roots)
+    out.add(fmt::format("CA {}", root.number), "{}, expires {}", &root == &signs ? "signs" : "trusted", utc(root.ends));
+  if (newest.number != signs.number)
+    for (const auto& member : members_behind(picture_))
+      out.waits_for({"trust in the new CA", "cluster", member});
 }
 
 } // namespace holdfast::rotation

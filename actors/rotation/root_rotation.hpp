@@ -6,6 +6,7 @@
 #include "actors/rotation/rotation_news.hpp"
 #include "actors/rotation/trust_records.hpp"
 #include "actors/runtime/asker.hpp"
+#include "actors/runtime/inspection/actor_state.hpp"
 #include "actors/runtime/watched_value.hpp"
 #include "messages/links.hpp"
 #include "messages/notice.hpp"
@@ -38,6 +39,7 @@ public:
   /// Looks soon; calls while it looks are taken together.
   void poke();
   void close();
+  void describe_state(runtime::actor_state& out) const;
   /// Never throw.
   boost::asio::awaitable<msg::trust_status> status();
   boost::asio::awaitable<msg::trust_status> rotate(msg::rotation_order order);

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/rotation/root_rotation.hpp"
+#include "actors/runtime/inspection/actor_state.hpp"
 #include "actors/runtime/task_actor.hpp"
 
 #include <memory>
@@ -15,6 +16,8 @@ public:
   behavior_type make_behavior() override;
 
 protected:
+  void describe_state(runtime::actor_state& out) const override { work_->describe_state(out); }
+
   void abandon() override { work_->close(); }
 
 private:

@@ -30,4 +30,10 @@ decision decide(role own, msg::store_phase phase, need wanted) {
   return decision::serve;
 }
 
+std::string_view name_of(role own) {
+  constexpr std::array names{"standalone",           "active", "passive", "active in a pair", "standby",
+                             "standby without data", "removed"};
+  return names.at(static_cast<std::size_t>(own));
+}
+
 } // namespace holdfast::serving

@@ -18,6 +18,8 @@ enum class role : std::uint8_t {
   removed,      ///< its data and accounts are those of the day on which it was removed
 };
 
+[[nodiscard]] std::string_view name_of(role own);
+
 /// Both pointers may be null while the daemon starts.
 [[nodiscard]] role serving_role(const msg::routing_view* routing, const msg::standby_place* place,
                                 msg::write_bar bar);

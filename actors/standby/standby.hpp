@@ -2,6 +2,7 @@
 // nothing. Event loop only.
 #pragma once
 
+#include "actors/runtime/inspection/actor_state.hpp"
 #include "actors/standby/fork/fork_healer.hpp"
 #include "actors/standby/gate/gate_keeper.hpp"
 #include "actors/standby/roles/role_keeper.hpp"
@@ -32,6 +33,7 @@ public:
   [[nodiscard]] bool wants_syncs() const { return facts_.paired || !facts_.streams.empty(); }
   /// Looks at everything again, once for all calls of one turn of the loop.
   void poke();
+  void describe_state(runtime::actor_state& out) const;
   /// The actor ended: nothing more begins.
   void close();
 

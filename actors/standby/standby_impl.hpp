@@ -2,6 +2,7 @@
 // streams come back by themselves.
 #pragma once
 
+#include "actors/runtime/inspection/actor_state.hpp"
 #include "actors/runtime/task_actor.hpp"
 #include "actors/standby/standby.hpp"
 
@@ -15,6 +16,8 @@ public:
   behavior_type make_behavior() override;
 
 protected:
+  void describe_state(runtime::actor_state& out) const override { work_->describe_state(out); }
+
   void abandon() override { std::exchange(work_, nullptr)->close(); }
 
 private:

@@ -13,6 +13,7 @@
 // Loop thread only; never blocks. Nothing is begun after close().
 #pragma once
 
+#include "actors/runtime/inspection/actor_state.hpp"
 #include "actors/runtime/watched_value.hpp"
 #include "actors/transfer/root/readable_copies.hpp"
 #include "actors/transfer/root/root_opening.hpp"
@@ -45,6 +46,7 @@ public:
   void succeed(const transfer& before);
   /// With a reason, this object only reports it and relays downloads; attach an empty_root(). `hung`: even reads may block.
   void set_root_trouble(const std::string& reason, bool hung);
+  void describe_state(runtime::actor_state& out) const;
   [[nodiscard]] msg::file_refusal not_ready() const;
 
   // As msg::following_files_actor has them. Coroutines never throw.

@@ -2,6 +2,7 @@
 // and decides nothing itself. Restarts alone; what was under way is found on the disk.
 #pragma once
 
+#include "actors/runtime/inspection/actor_state.hpp"
 #include "actors/runtime/task_actor.hpp"
 #include "actors/transfer/file_service.hpp"
 
@@ -16,6 +17,8 @@ public:
   behavior_type make_behavior() override;
 
 protected:
+  void describe_state(runtime::actor_state& out) const override { current()->describe_state(out); }
+
   /// Lets go of the work too: who still refers to this actor must not keep the disk from its next life, nor the process
   /// from its end.
   void abandon() override { std::exchange(work_, nullptr)->close(); }

@@ -80,6 +80,10 @@ public:
   }
   [[nodiscard]] bool holding() const { return on_ && managed_ && guard_ == guard::ready; }
   [[nodiscard]] bool told_to_hold() const { return told_ == word::hold; }
+  /// "add" or "remove" until the guard has confirmed that change; otherwise empty.
+  [[nodiscard]] std::string_view pending_change() const {
+    return told_ == word::hold ? (on_ ? "" : "add") : told_ == word::release ? "remove" : "";
+  }
   [[nodiscard]] bool guard_usable() const { return guard_ == guard::ready && missing_.empty(); }
   [[nodiscard]] const std::string& missing() const { return missing_; }
   [[nodiscard]] bool link_up() const { return link_up_; }

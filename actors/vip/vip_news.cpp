@@ -1,5 +1,6 @@
 // The part of the vip actor that says what became of the address: what the guard noted is counted, written to
 // the log and told to the watchers of every member.
+#include "actors/runtime/inspection/actor_state.hpp"
 #include "actors/vip/guard/script_runner.hpp"
 #include "actors/vip/vip_actor.hpp"
 #include "util/log_line.hpp"
@@ -129,6 +130,24 @@ void vip_impl::on_note(const to_daemon::note& note) {
   }
   perform(rules_.noted(now, note.what, detail, note.order));
   tell_fitness();
+}
+
+void vip_impl::describe_state(runtime::actor_state& out) const {
+  const auto now = status();
+  if (!now.managed)
+    return out.add("address", "none");
+  for (const auto& one : now.addresses)
+    out.add("address", "{} on {}, {}", one.cidr, one.interface, now.holding ? "held" : "not held");
+  out.add("lease", "{} ms left in epoch {}", now.lease_left_ms, now.epoch);
+  out.add("guard", "process {}, {}", now.guard_pid, now.guard_ready ? "ready" : "not ready");
+  out.add("script", "{}", now.script);
+  out.add("last error", "{}", now.last_error);
+  if (const auto change = rules_.pending_change(); !change.empty() && now.script.empty())
+    out.waits_for({"the guard process", nullptr, {}, fmt::format("to {} {}", change, now.cidr)});
+  else if (!change.empty())
+    out.waits_for({"the address script", nullptr, {}, fmt::format("{} to {} {}", now.script, change, now.cidr)});
+  if (!now.trouble.empty())
+    out.waits_for({"this to end:", nullptr, {}, now.trouble});
 }
 
 } // namespace holdfast::vip

@@ -1,5 +1,6 @@
 #include "actors/cluster/commands/command_queue.hpp"
 
+#include "actors/runtime/inspection/actor_state.hpp"
 #include "actors/runtime/inspection/waits.hpp"
 
 #include <algorithm>
@@ -33,6 +34,17 @@ bool command_queue::contains(command_kind kind) const {
 std::string command_queue::describe_busy(const std::string& node) const {
   return node + " is busy" + (is_idle() ? "" : " " + entries_->list.front().activity) +
          ": try again when that is done";
+}
+
+void command_queue::describe_state(runtime::actor_state& out) const {
+  if (is_idle())
+    return out.add("command", "none");
+  const auto now = runtime::clock::now();
+  const auto& first = entries_->list.front();
+  for (const auto& one : entries_->list)
+    out.add(&one == &first ? "command" : "queued command", "{}, for {} ms", one.activity,
+            runtime::in_ms(now - one.arrived));
+  out.waits_for({"the end of a command:", nullptr, {}, "it is busy " + first.activity}, now - first.arrived);
 }
 
 } // namespace holdfast::cluster

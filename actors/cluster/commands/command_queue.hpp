@@ -1,6 +1,7 @@
 // Commands that change the cluster or this node's identity run one at a time, in the order of their arrival. Loop thread only.
 #pragma once
 
+#include "actors/runtime/inspection/actor_state.hpp"
 #include "actors/runtime/watched_value.hpp"
 
 #include <list>
@@ -31,6 +32,7 @@ public:
   }
   /// Whether such a command runs or waits.
   [[nodiscard]] bool contains(command_kind kind) const;
+  void describe_state(runtime::actor_state& out) const;
   /// For a command that did not get its turn on the node with that name.
   [[nodiscard]] std::string describe_busy(const std::string& node) const;
 

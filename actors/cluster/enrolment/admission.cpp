@@ -163,7 +163,7 @@ awaitable<msg::cluster_answer> admission::admit(msg::admit_node call) {
   if (call.phase != msg::admission_phase::check)
     co_return refused(outcome::conflict, "No admission is in progress for this node: start again");
   if (!own.turn) {
-    const auto activity = "enrolling " + own.consensus_id;
+    const auto activity = "enrolling " + who.record.name + " (" + own.consensus_id + ")";
     own.turn = co_await known_.commands.wait_for_turn(command_kind::admission, activity, candidate_wait);
   }
   if (!own.turn)

@@ -101,6 +101,7 @@ log_writer_impl::behavior_type log_writer_impl::make_behavior() {
 }
 
 void log_writer_impl::open() {
+  card()->set_activity("opening the log");
   for (const auto* event : {"log_space", "snapshot_failed"}) // of the previous instance
     msg::resolve_error(event);
   while (config_.reserve && config_.reserve->release()) { // recovery may need the space
@@ -216,6 +217,7 @@ std::string log_writer_impl::perform_waiting() {
   bool has_entries = false;
   std::string full;
   std::vector<raft::entry> written;
+  card()->set_activity("writing the log");
   while (!waiting_.empty()) {
     const auto outcome = disk_->perform(*waiting_.front());
     if (!outcome && outcome.failure().kind == wal::error_kind::no_space) {
@@ -239,6 +241,7 @@ std::string log_writer_impl::perform_waiting() {
   if (performed == 0)
     return full;
   const auto began = steady_clock::now();
+  card()->set_activity("syncing the log");
   if (!good(disk_->sync(), "syncing the log"))
     return {};
   ++syncs_;
@@ -253,8 +256,10 @@ std::string log_writer_impl::perform_waiting() {
     const runtime::lane::visit visit(config_.core, mailbox().empty());
     send(consensus_, msg::persisted_atom::value, performed);
   }
-  if (has_entries)
+  if (has_entries) {
     last_sync_ = ended - began;
+    last_sync_end_ = ended;
+  }
   schedule_hint();
   return full;
 }
@@ -344,6 +349,7 @@ void log_writer_impl::take_base(const finished_job& job) {
 
 void log_writer_impl::save_hint() {
   hint_pending_ = false;
+  card()->set_activity("syncing the log's metadata");
   if (!dead_)
     (void)good(disk_->save_hint(), "saving the synced index");
 }

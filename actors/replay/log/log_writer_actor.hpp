@@ -102,6 +102,7 @@ public:
   behavior_type make_behavior() override;
 
 protected:
+  void describe_state(runtime::actor_state& out) const override;
   void abandon() override;
 
 private:
@@ -173,6 +174,7 @@ private:
   std::optional<std::chrono::steady_clock::time_point> full_since_;
   std::chrono::steady_clock::time_point room_until_; ///< so long the last look at the free bytes holds
   std::chrono::steady_clock::duration last_sync_{0}; ///< of entries
+  std::chrono::steady_clock::time_point last_sync_end_;
   std::uint64_t syncs_ = 0;
   std::uint64_t longest_sync_us_ = 0;
   bool dead_ = false; ///< the fatal handler was called: do nothing any more

@@ -77,6 +77,7 @@ public:
   [[nodiscard]] bool is_live() const { return live_at_ && realtime_; }
   /// How far this node is, for the source.
   [[nodiscard]] msg::stream::ack ack() const;
+  [[nodiscard]] bool awaits_disk() const { return !unsynced_.empty(); }
   [[nodiscard]] const msg::sink_news& news() const { return news_; }
 
 private:

@@ -6,6 +6,7 @@
 //       If the upload has finished, the response may name its digest in X-Holdfast-Finished-As.
 #pragma once
 
+#include "actors/runtime/inspection/actor_state.hpp"
 #include "actors/runtime/watched_value.hpp"
 #include "actors/transfer/links/link_pace.hpp"
 #include "actors/transfer/links/pull_plan.hpp"
@@ -50,6 +51,7 @@ public:
   }
   /// Content that has no name yet: 0 once it is synced here and kept for a while (blob_store::pinned_ms).
   boost::asio::awaitable<msg::file_refusal> bring(msg::blob what);
+  void describe_state(runtime::actor_state& out) const;
   void close();
 
 private:

@@ -3,6 +3,7 @@
 // Requirements: PRE-06.
 #pragma once
 
+#include "actors/runtime/inspection/actor_state.hpp"
 #include "actors/runtime/watched_value.hpp"
 #include "actors/transfer/links/transfer_links.hpp"
 #include "actors/transfer/links/upload_chain.hpp"
@@ -45,6 +46,7 @@ public:
   boost::asio::awaitable<void> leave(std::string id);
   /// At every look: parts that nobody goes on with are deleted after their time.
   void look();
+  void describe_state(runtime::actor_state& out) const;
   void close();
 
 private:
