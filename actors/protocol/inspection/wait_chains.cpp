@@ -1,0 +1,172 @@
+#include "actors/protocol/inspection/wait_chains.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <set>
+
+namespace holdfast::protocol {
+
+namespace {
+
+constexpr std::int64_t notable_wait_ms = 100;
+constexpr std::uint64_t notable_rate = 50; ///< requests per second
+constexpr std::size_t most_chains = 48;
+constexpr std::size_t most_steps = 12;
+
+std::string duration_text(std::int64_t ms) {
+  return ms < 1000 ? fmt::format("{} ms", ms) : fmt::format("{:.1f} s", static_cast<double>(ms) / 1000);
+}
+
+/// Why the actor does not get to its messages. Empty: it does.
+std::string obstacle_of(const actor_report& actor) {
+  if (actor.status != "running")
+    return fmt::format("{} {}, with {} queued", actor.status == "failed" ? "has" : "is", actor.status,
+                       actor.queued);
+  if (!actor.step.empty() && actor.step_ms >= notable_wait_ms)
+    return fmt::format("has been {} for {}", actor.step, duration_text(actor.step_ms));
+  if (actor.queued > 0 && std::min(actor.step_ms, actor.state_age_ms) >= 10 * notable_wait_ms)
+    return fmt::format("has handled no message for {}, with {} queued", duration_text(actor.step_ms),
+                       actor.queued);
+  return {};
+}
+
+class chain_builder {
+public:
+  explicit chain_builder(const cluster_reports& cluster) : cluster_(cluster) {
+    for (const auto& [id, member] : cluster)
+      for (const auto& actor : member.actors)
+        add_chains({&id, &actor});
+  }
+
+  /// A start is dropped if a longer chain passes through it. Of the starts in a cycle, one remains.
+  std::vector<wait_chain> take() {
+    std::ranges::stable_sort(found_, std::greater{}, [](const path& one) {
+      return std::pair(one.chain.steps.size(), one.chain.for_ms);
+    });
+    std::set<const void*> covered;
+    std::set<const void*> causes;
+    std::vector<wait_chain> out;
+    std::vector<wait_chain>
+        repeated; // these come last, so that many victims of one cause do not hide another
+    for (auto& [chain, visited] : found_) {
+      if (covered.contains(visited.front()))
+        continue;
+      covered.insert(visited.begin(), visited.end());
+      (causes.insert(visited.back()).second ? out : repeated).push_back(std::move(chain));
+    }
+    std::ranges::move(repeated, std::back_inserter(out));
+    out.resize(std::min(out.size(), most_chains));
+    return out;
+  }
+
+private:
+  struct place {
+    const std::string* member;
+    const actor_report* actor;
+  };
+  struct path {
+    wait_chain chain;
+    std::vector<const void*> visited{}; ///< the wait or actor of each step
+  };
+
+  void add_chains(place at) {
+    const auto& actor = *at.actor;
+    if (actor.status == "away") // `links` reports why
+      return;
+    if (const auto obstacle = obstacle_of(actor); !obstacle.empty()) {
+      found_.push_back({{actor.actor, 1, actor.step_ms}});
+      return add_step(at, &actor, obstacle);
+    }
+    for (const auto& task : actor.tasks) {
+      if (!task.blocked || task.wait.for_ms < notable_wait_ms)
+        continue;
+      found_.push_back({{title_of(task, actor), task.count, task.wait.for_ms}});
+      follow(at, title_of(task, actor) + " ", task.wait);
+    }
+    for (const auto& wait : actor.waits) {
+      if (wait.for_ms >= 0 && wait.for_ms < notable_wait_ms)
+        continue;
+      found_.push_back({{actor.actor, 1, wait.for_ms}});
+      follow(at, "", wait);
+    }
+    if (actor.users.empty() || actor.users.front().per_second < notable_rate)
+      return;
+    const auto& busiest = actor.users.front();
+    found_.push_back({{"other clients", 1, -1}});
+    add_step(at, &busiest,
+             fmt::format("{} sends {} requests/s, and has {} under way", busiest.user, busiest.per_second,
+                         busiest.under_way));
+  }
+
+  static std::string title_of(const task_report& task, const actor_report& actor) {
+    return task.from == actor.actor ? task.name : task.name + " from " + task.from;
+  }
+
+  void add_step(place at, const void* identity, std::string text) {
+    const auto member = cluster_.find(*at.member);
+    found_.back().chain.steps.push_back({*at.member,
+                                         member == cluster_.end() ? *at.member : member->second.name,
+                                         at.actor->actor, std::move(text)});
+    found_.back().visited.push_back(identity);
+  }
+
+  [[nodiscard]] const actor_report* find(const std::string& member, const std::string& name) const {
+    if (const auto reports = cluster_.find(member); reports != cluster_.end())
+      for (const auto& actor : reports->second.actors)
+        if (actor.actor == name)
+          return &actor;
+    return nullptr;
+  }
+
+  void follow(place at, const std::string& subject, const wait_report& wait) {
+    if (std::ranges::count(found_.back().visited, &wait) > 0 || found_.back().visited.size() >= most_steps)
+      return;
+    add_step(at, &wait, subject + "waits for " + wait.what);
+    if (wait.actor.empty())
+      return;
+    const auto* member = wait.member.empty() ? at.member : &wait.member;
+    const auto* next = find(*member, wait.actor);
+    if (next == nullptr) {
+      const actor_report absent{wait.actor};
+      return add_step({member, &absent}, &wait.actor,
+                      "did not report: the member is unreachable or runs an earlier release");
+    }
+    if (const auto obstacle = obstacle_of(*next); !obstacle.empty())
+      return add_step({member, next}, next, obstacle);
+    for (const auto& task : next->tasks)
+      // The actor knows more than a task that waits for an unnamed event.
+      if ((task.blocked || next->waits.empty()) &&
+          (wait.request != 0 ? task.request == wait.request : task.name == wait.task))
+        return follow({member, next}, title_of(task, *next) + " ", task.wait);
+    if (!next->waits.empty())
+      follow({member, next}, "", next->waits.front());
+    else if (!next->step.empty())
+      add_step({member, next}, next, "is " + next->step);
+    else if (next->queued_ms >= notable_wait_ms)
+      add_step({member, next}, next,
+               fmt::format("is {} behind, with {} queued", duration_text(next->queued_ms), next->queued));
+    else if (member != at.member)
+      add_step({member, next}, &wait.actor,
+               "is not waiting: check the network from " + cluster_.at(*at.member).name);
+  }
+
+  const cluster_reports& cluster_;
+  std::vector<path> found_; ///< the last one is being built
+};
+
+} // namespace
+
+std::vector<wait_chain> explain_waits(const cluster_reports& cluster) {
+  return chain_builder(cluster).take();
+}
+
+actor_report only_waits(actor_report report) {
+  report.purpose.clear();
+  report.state.clear();
+  report.messages.clear();
+  report.waiting.clear();
+  report.handling.clear();
+  return report;
+}
+
+} // namespace holdfast::protocol

@@ -1,0 +1,23 @@
+// Answers "why is this waiting?" by following waits across actors and members. Pure.
+#pragma once
+
+#include "actors/protocol/inspection/report.hpp"
+
+#include <map>
+
+namespace holdfast::protocol {
+
+struct member_reports {
+  std::string name;
+  std::vector<actor_report> actors{}; ///< empty: the member did not report
+};
+using cluster_reports = std::map<std::string, member_reports>; ///< by ConsensusID
+
+/// One chain for each request, task and actor that is held up, unless it is part of another chain, and one for each user
+/// with a high request rate. At most 48, the longest chains first.
+[[nodiscard]] std::vector<wait_chain> explain_waits(const cluster_reports& cluster);
+
+/// Without what explain_waits() does not need.
+[[nodiscard]] actor_report only_waits(actor_report report);
+
+} // namespace holdfast::protocol
