@@ -897,6 +897,12 @@ paths:
       responses:
         "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
         default: {$ref: "#/components/responses/Error"}
+  /api/v3/system/actors/inspection:
+    get:
+      summary: "The state, queue and tasks of each actor of this node, as `inspection` in console.schema.json. Needs a superuser."
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+        default: {$ref: "#/components/responses/Error"}
   /api/v3/system/actors/{name}:
     parameters: [{$ref: "#/components/parameters/name"}]
     get:

@@ -32,7 +32,7 @@ bool asks_for_status(const net::http_head& head) {
   constexpr std::string_view consensus = "/api/v3/system/consensus/";
   constexpr std::array reports{"id", "leader", "active", "peers", "state", "fullstate", "health", "files", "verify"};
   constexpr std::array others{"/api/v3/info", "/metrics", "/api/v3/system/standby", "/api/v3/system/vip",
-                              "/api/v3/system/actors", "/api/v3/system/console"};
+                              "/api/v3/system/actors", "/api/v3/system/actors/inspection", "/api/v3/system/console"};
   const std::string_view path = head.path;
   return head.method == net::http_method::get &&
          (std::ranges::count(others, path) > 0 || (path.starts_with("/api/v3/users/") && path.ends_with("/token")) ||

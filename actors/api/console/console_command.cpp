@@ -66,8 +66,12 @@ std::string read_console_verb(const rapidjson::Value& from, console_command& int
     into.what = verb::history;
   else if (word == "stop")
     into.what = verb::stop;
+  else if (word == "inspect")
+    into.what = verb::inspect;
+  else if (word == "why")
+    into.what = verb::why;
   else if (word != "trace")
-    return "Do must be watch, stop, history or trace";
+    return "Do must be watch, stop, history or trace, or else inspect or why";
   else if (int{slow} + int{into.write != 0} + int{!into.actor.empty()} != 1)
     return "trace takes one of Write, Slow and Actor";
   else

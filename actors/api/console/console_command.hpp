@@ -12,7 +12,7 @@
 namespace holdfast::api {
 
 struct console_command {
-  enum class verb : std::uint8_t { log_in, watch, stop, history, trace_write, trace_slow, trace_actor };
+  enum class verb : std::uint8_t { log_in, watch, stop, history, trace_write, trace_slow, trace_actor, inspect, why };
 
   verb what = verb::stop;
   std::uint64_t id = 0;

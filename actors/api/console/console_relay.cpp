@@ -115,8 +115,12 @@ awaitable<std::string> console_session::pass_lines(relay_ptr one) {
     if (!line)
       break;
     const auto kind = kind_of_line(*line);
-    if (ended_ || one->gone || kind == "hello" || (kind == "log" && out_.congested()))
+    if (ended_ || one->gone || kind == "hello" || kind == "waits" || (kind == "log" && out_.congested()))
       continue;
+    if (kind == "waiting") {
+      take_waiting(*one, *line);
+      continue;
+    }
     if (kind == "done" || kind == "refused") {
       if (rapidjson::Document doc; kind == "refused" && msg::parse_object(*line, doc))
         one->refusal = one->member.name + ": " + msg::text_at(doc, "Why");
@@ -150,9 +154,11 @@ void console_session::set_away(relay& one, bool away, const std::string& why) {
                    .take());
 }
 
-void console_session::send_on(const std::string& command) {
+void console_session::send_on(const std::string& command, const console_command* addressed) {
   for (const auto& [id, one] : relays_) {
     one->refusal.clear();
+    if (addressed != nullptr && !addressed->means(id, one->member.name))
+      continue;
     if (one->socket) {
       ++one->owed;
       one->socket->send(command);

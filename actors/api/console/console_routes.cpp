@@ -104,6 +104,8 @@ void add_console_routes(router& into, console_services& with) {
   into.add(route{net::http_method::get, "system/console", admit::anybody(),
                  raw_handler{[&with](request_context& ctx) { return serve_console(ctx, with); }}});
   into.add(net::http_method::post, "system/console/probe", admit::superuser(), post_probe);
+  into.add(net::http_method::get, "system/actors/inspection", admit::superuser(),
+           [&with](request_context&) { return get_inspection(with); });
 }
 
 } // namespace holdfast::api

@@ -25,7 +25,9 @@ struct console_services {
   std::chrono::steady_clock::time_point next_history{}; ///< … and when the next may begin
 };
 
-/// system/console and system/console/probe.
+[[nodiscard]] boost::asio::awaitable<net::http_response> get_inspection(console_services& with);
+
+/// system/console, system/console/probe and system/actors/inspection.
 void add_console_routes(router& into, console_services& with);
 
 /// True for a request with `?member=` that can be relayed, and for any other POST below system/ with it. That one is refused,

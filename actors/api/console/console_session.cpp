@@ -122,10 +122,13 @@ awaitable<void> console_session::obey(std::string text) {
     if (command->what == console_command::verb::watch ||
         (command->what == console_command::verb::stop && command->of == 0))
       watch_text_ = command->what == console_command::verb::watch ? text : std::string();
-    send_on(text);
+    waiting_.clear();
+    send_on(text, command->what == console_command::verb::inspect ? &*command : nullptr);
     why = co_await carry_out(*command);
     auto elsewhere = co_await wait_for_relays();
-    if (why.empty())
+    if (command->what == console_command::verb::why) // it names the members that did not report
+      send_chains(*command);
+    else if (why.empty())
       why = std::move(elsewhere);
   }
   msg::json_object answer;
@@ -141,7 +144,7 @@ std::string console_session::objection(const console_command& command) const {
   if (command.what == console_command::verb::log_in)
     return "this stream is already authenticated";
   if (command.traces() && !who_->superuser())
-    return "only a superuser may trace";
+    return command.what < console_command::verb::inspect ? "only a superuser may trace" : "only a superuser may inspect actors";
   for (const auto& wanted : command.members) {
     const auto is_it = [&](const msg::routed_member& one) {
       return one.consensus_id == wanted || one.name == wanted;
@@ -177,6 +180,8 @@ awaitable<std::string> console_session::carry_out(const console_command& command
     co_return begin_trace(command);
   } else if (meant && command.what == verb::trace_write) {
     co_await trace_write(command);
+  } else if (meant && (command.what == verb::inspect || command.what == verb::why)) {
+    co_return co_await send_inspection(command);
   } else if (meant) {
     trace_slowest(command);
   }

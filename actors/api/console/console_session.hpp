@@ -6,6 +6,7 @@
 #include "actors/api/console/console_command.hpp"
 #include "actors/api/console/console_outlet.hpp"
 #include "actors/api/console/console_routes.hpp"
+#include "actors/protocol/inspection/wait_chains.hpp"
 #include "actors/protocol/sample.hpp"
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/watched_value.hpp"
@@ -64,7 +65,8 @@ private:
   boost::asio::awaitable<std::string> dial(relay_ptr one);
   boost::asio::awaitable<std::string> pass_lines(relay_ptr one);
   void set_away(relay& one, bool away, const std::string& why);
-  void send_on(const std::string& command);
+  /// With `addressed`, only to the members that it means, because an earlier release would refuse it.
+  void send_on(const std::string& command, const console_command* addressed);
   boost::asio::awaitable<std::string> wait_for_relays();
 
   // console_trace.cpp
@@ -72,6 +74,11 @@ private:
   void trace_slowest(const console_command& command);
   [[nodiscard]] std::string begin_trace(const console_command& command);
   boost::asio::awaitable<void> trace_actor(console_command command, runtime::card_ptr card);
+
+  // console_inspection.cpp
+  boost::asio::awaitable<std::string> send_inspection(const console_command& command);
+  void take_waiting(const relay& from, const std::string& line);
+  void send_chains(const console_command& command);
 
   console_services& with_;
   boost::asio::any_io_executor loop_;
@@ -100,6 +107,7 @@ private:
   std::uint64_t findings_place_ = 0;
   std::optional<std::uint64_t> journal_place_;
   std::uint64_t log_place_ = 0;
+  protocol::cluster_reports waiting_; ///< for the command `why` that is running
   std::map<std::uint64_t, bool> traces_; ///< of actors, by the Id of their command; false: told to stop
 };
 
