@@ -27,11 +27,20 @@ void type_into(std::string& typed, int key) {
 class key_press {
 public:
   key_press(console_state& state, const model& seen, int width, int height)
-      : state_{state}, now_{seen, judge(seen), width, state.tree}, list_{shown_list(now_, state)},
+      : state_{state}, now_{seen, judge(seen), width, state.tree, state.traces, state.paused ? 0 : state.trace_id}, list_{shown_list(now_, state)},
         chosen_{chosen_row(list_, state)}, looks_{state.lists[state.shown]}, page_{std::max(
                                                                                  height - frame_lines, 2)} {}
 
   wish answer(int key) {
+    if (state_.asks == asking::trace_filter) {
+      type_into(state_.trace_filter, key);
+      if (key == key_escape)
+        state_.trace_filter.clear();
+      else if (key != key_enter)
+        return {};
+      state_.asks = asking::nothing;
+      return trace();
+    }
     if (state_.asks == asking::filter) {
       type_into(looks_.filter, key);
       if (key == key_escape)
@@ -125,6 +134,9 @@ private:
       state_.scrolled = 0;
     } else if (key == key_escape) {
       go_back();
+    } else if (key == '/' && state_.shown == at_actors && state_.inside && state_.traces) {
+      state_.asks = asking::trace_filter;
+      state_.trace_filter.clear();
     } else if (key == '/') {
       show(state_.shown);
       state_.asks = asking::filter;
@@ -175,6 +187,8 @@ private:
       return {};
     looks_.chosen = chosen_->key;
     state_.inside = true;
+    state_.traces = false;
+    state_.trace_filter.clear();
     state_.scrolled = 0;
     if (state_.shown == at_writes && !state_.replays && !state_.paused)
       return {wish::kind::trace, 0, trace_of_write(chosen_->facts->whole("Index"))};
@@ -214,11 +228,9 @@ private:
     if (!may_trace() || !has_actor())
       return {};
     (void)go_inside();
-    return {
-        wish::kind::trace,
-        0,
-        {"trace", fmt::format(R"("Actor":{},"Members":[{}])", msg::json_string(chosen_->facts->text("Actor")),
-                              msg::json_string(chosen_->member))}};
+    state_.traces = true;
+    state_.scrolled = 0;
+    return {wish::kind::trace, 0, actor_command("trace", chosen_->facts->text("Actor"), chosen_->member, state_.trace_filter)};
   }
 
   std::string who_can_take_over() const {
@@ -297,6 +309,21 @@ wish press(console_state& state, const model& seen, int key, int width, int heig
 
 command trace_of_write(std::int64_t index) {
   return {"trace", fmt::format(R"("Write":{})", index)};
+}
+
+command actor_command(std::string verb, const std::string& actor, const std::string& member, const std::string& filter) {
+  return {std::move(verb), fmt::format(R"("Actor":{},"Members":[{}]{})", msg::json_string(actor), msg::json_string(member),
+                                       filter.empty() ? "" : R"(,"Filter":)" + msg::json_string(filter))};
+}
+
+std::optional<command> refresh_of(const console_state& state, const model& seen) {
+  if (state.paused || !seen.hello().flag("MayControl"))
+    return std::nullopt;
+  const auto& key = state.lists[at_actors].chosen; // "MEMBER ACTOR"
+  const auto blank = key.find(' ');
+  if (state.shown != at_actors || !state.inside || state.traces || blank == std::string::npos)
+    return std::nullopt;
+  return actor_command("inspect", key.substr(blank + 1), key.substr(0, blank));
 }
 
 } // namespace holdfast::cli::console

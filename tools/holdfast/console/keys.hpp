@@ -34,6 +34,11 @@ struct wish {
 
 [[nodiscard]] wish press(console_state& state, const model& seen, int key, int width, int height);
 
+[[nodiscard]] command actor_command(std::string verb, const std::string& actor, const std::string& member,
+                                    const std::string& filter = {});
+/// What the screen needs each second beyond the samples.
+[[nodiscard]] std::optional<command> refresh_of(const console_state& state, const model& seen);
+
 /// The command that asks for the steps of one write.
 [[nodiscard]] command trace_of_write(std::int64_t index);
 inline const command trace_of_slow_writes{"trace", R"("Slow":true)"};

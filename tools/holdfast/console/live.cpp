@@ -81,6 +81,12 @@ private:
       lines.ask(trace_of_slow_writes);
       slow_writes_due_ = steady::now() + between_slow_writes;
     }
+    const auto refresh = refresh_of(state_, past_.latest());
+    if (refresh && (refresh->fields != refreshed_ || (steady::now() >= refresh_due_ && lines.settled()))) {
+      lines.ask(*refresh);
+      refreshed_ = refresh->fields;
+      refresh_due_ = steady::now() + std::chrono::seconds(1);
+    }
     if (probed_ && steady::now() >= probed_->second)
       lines.ask(trace_of_write(std::exchange(probed_, std::nullopt)->first));
   }
@@ -149,10 +155,10 @@ private:
 
   void trace(const command& what) {
     const bool of_actor = state_.shown == at_actors;
-    if (of_actor && actor_trace_ != 0)
-      cluster_->lines().ask({"stop", fmt::format(R"("Of":{})", actor_trace_)});
+    if (of_actor && state_.trace_id != 0)
+      cluster_->lines().ask({"stop", fmt::format(R"("Of":{})", state_.trace_id)});
     const auto id = cluster_->lines().ask(what);
-    actor_trace_ = of_actor ? id : actor_trace_;
+    state_.trace_id = of_actor ? id : state_.trace_id;
   }
 
   void say_waiting() {
@@ -207,9 +213,10 @@ private:
   std::int64_t moment_ms_ = 0;
   steady::time_point moved_at_;
   steady::time_point slow_writes_due_;
+  steady::time_point refresh_due_;
+  std::string refreshed_; ///< the fields of the last such command
   std::optional<std::pair<std::int64_t, steady::time_point>>
       probed_; ///< its index, and when its marks are asked for again
-  std::int64_t actor_trace_ = 0;
   bool changed_ = true;
 };
 

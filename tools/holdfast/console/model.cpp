@@ -43,6 +43,7 @@ void fall_silent(member& one) {
   one.sampled = false;
   one.coming.clear();
   one.findings.clear();
+  one.inspection = nullptr;
 }
 
 void apply_reach(member& of, const line_ptr& told) {
@@ -83,6 +84,8 @@ void model::apply(const line_ptr& told) {
     apply_finding(*of, told);
   else if (kind == "journal")
     journal_.add(told);
+  else if (kind == "inspection")
+    of->inspection = told;
   else if (kind == "history")
     apply_history(*of, *told);
   else if (kind == "write" || kind == "mark" || kind == "message" || kind == "traced")

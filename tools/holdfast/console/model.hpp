@@ -35,6 +35,7 @@ struct member {
   std::map<std::int64_t, std::array<float, charted.size()>> past; ///< by Unix time / slot_ms
   std::deque<line_ptr> messages;                                  ///< of the last trace of one of its actors
   line_ptr traced;                                                ///< the end of that trace
+  line_ptr inspection;                                            ///< the last one, of any of its actors
 
   line_ptr away;           ///< null: the relay reaches it
   bool direct = false;     ///< the client has a socket of its own to it

@@ -1,6 +1,8 @@
 // The actors of all members, as a list or as the tree of supervision, and the messages of one of them.
 #include "tools/holdfast/console/screens/view.hpp"
 
+#include "tools/holdfast/console/screens/inspection.hpp"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -115,19 +117,10 @@ std::string words_sentence(const line& actor) {
 /// The newest first.
 screen traced_messages(const scene& now, const member& of, const std::string& actor) {
   screen out;
-  for (auto at = of.messages.rbegin(); at != of.messages.rend() && (*at)->text("Actor") == actor; ++at) {
-    const line& one = **at;
-    const auto waited = one.find("WaitedUs") == nullptr || one.whole("WaitedUs") < 0
-                            ? "-"
-                            : as_micros(one.number("WaitedUs"));
-    out.emplace_back(
-           fmt::format(" {}.{:03}  ", as_time(one.whole("AtUs") / 1000), one.whole("AtUs") / 1000 % 1000),
-           tone::faint)
-        .add(padded(one.text("Word"), 14))
-        .add(fmt::format("  waited {:>6}  took {:>6}", waited, as_micros(one.number("TookUs"))))
-        .add(one.text("From").empty() ? "" : "  from " + actor_title(now.seen, one.text("From")));
-  }
-  if (of.traced && of.traced->text("Actor") == actor)
+  const auto is_shown = [&](const line& one) { return one.text("Actor") == actor && one.whole("Id") >= now.trace_id; };
+  for (auto at = of.messages.rbegin(); at != of.messages.rend() && is_shown(**at); ++at)
+    out.push_back(message_line(**at));
+  if (of.traced && is_shown(*of.traced))
     out.insert(out.begin(), text_line{fmt::format(" the trace has ended: {} shown, {} omitted",
                                                   as_count(of.traced->number("Shown")),
                                                   as_count(of.traced->number("LeftOut"))),
@@ -135,7 +128,7 @@ screen traced_messages(const scene& now, const member& of, const std::string& ac
   return out;
 }
 
-screen inside_actor(const scene& now, const row& chosen) {
+screen actor_page(const scene& now, const row& chosen, bool inspects) {
   if (!chosen.facts)
     return cluster_view.inside(now, chosen);
   const line& actor = *chosen.facts;
@@ -157,13 +150,21 @@ screen inside_actor(const scene& now, const row& chosen) {
            labelled(now, "last error",
                     as_moment(actor.whole("LastErrorMs"), now.seen.now_ms()) + " " + actor.text("LastError"),
                     tone::warning));
+  if (inspects && of.inspection && of.inspection->text("Actor") == actor.text("Actor")) {
+    append(out, inspection_lines(now, *of.inspection));
+    return out;
+  }
   append(out, labelled(now, "by type", words_sentence(actor)));
   append(out, traced_messages(now, of, actor.text("Actor")));
   return out;
 }
 
+screen inside_actor(const scene& now, const row& chosen) {
+  return actor_page(now, chosen, !now.traces);
+}
+
 screen below_actors(const scene& now, const row* chosen, int) {
-  return chosen != nullptr && chosen->facts ? inside_actor(now, *chosen) : screen{};
+  return chosen != nullptr && chosen->facts ? actor_page(now, *chosen, false) : screen{};
 }
 
 } // namespace

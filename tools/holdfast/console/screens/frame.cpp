@@ -88,6 +88,8 @@ text_line mode_line(const scene& now, const console_state& state, const table& l
     modes.push_back("only " + shortened(now.seen.name_of(state.member), now.width / 5));
   if (!chosen.filter.empty())
     modes.push_back("/" + chosen.filter);
+  if (state.inside && state.traces && !state.trace_filter.empty())
+    modes.push_back("trace /" + state.trace_filter);
   if (chosen.sort && *chosen.sort < list.columns.size())
     modes.push_back(
         fmt::format("by {}{}", list.columns[*chosen.sort].title, chosen.held.empty() ? "" : ", held"));
@@ -100,9 +102,10 @@ text_line mode_line(const scene& now, const console_state& state, const table& l
 
 screen foot_lines(const scene& now, const console_state& state) {
   screen out;
-  if (state.asks == asking::filter)
-    return {text_line{" /" + state.lists[state.shown].filter + "_"}.add("   Enter applies, Esc cancels",
-                                                                        tone::faint)};
+  if (state.asks == asking::filter || state.asks == asking::trace_filter) {
+    const auto& typed = state.asks == asking::filter ? state.lists[state.shown].filter : state.trace_filter;
+    return {text_line{" /" + typed + "_"}.add("   Enter applies, Esc cancels", tone::faint)};
+  }
   if (state.asks != asking::nothing) {
     out = {rule("", now.width)};
     append(out, wrapped(text_line{" "}, state.question, now.width, tone::warning));
@@ -182,7 +185,7 @@ screen opened_page(const scene& now, const console_state& state, const row* chos
 }
 
 screen draw(const model& seen, const console_state& state, int width, int height) {
-  const scene now{seen, judge(seen), width, state.tree};
+  const scene now{seen, judge(seen), width, state.tree, state.traces, state.paused ? 0 : state.trace_id};
   const auto list = shown_list(now, state);
   const auto foot = foot_lines(now, state);
   screen out{head_line(now), tab_line(now, state.shown), mode_line(now, state, list)};
@@ -196,7 +199,7 @@ screen draw(const model& seen, const console_state& state, int width, int height
 
 screen draw_whole(const model& seen, const console_state& state, int width) {
   constexpr int ample = 40;
-  const scene now{seen, judge(seen), width, state.tree};
+  const scene now{seen, judge(seen), width, state.tree, state.traces, state.paused ? 0 : state.trace_id};
   const auto list = shown_list(now, state);
   screen out{head_line(now), {}};
   append(out, lay_out(list, nullptr, width, static_cast<int>(list.rows.size()) + 1));

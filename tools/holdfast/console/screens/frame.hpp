@@ -15,7 +15,7 @@ struct control {
 };
 
 /// What the next key answers.
-enum class asking : std::uint8_t { nothing, filter, consent, reason };
+enum class asking : std::uint8_t { nothing, filter, consent, reason, trace_filter };
 
 struct console_state {
   std::size_t shown = at_cluster;
@@ -35,6 +35,9 @@ struct console_state {
   bool replays = false;
   bool paused = false;
   std::int64_t behind_ms = 0; ///< of the moment shown, behind the last one
+  bool traces = false;        ///< see scene, as for the next one
+  std::int64_t trace_id = 0;
+  std::string trace_filter{};
 };
 
 /// The list of the view that is shown, as the person sees it.

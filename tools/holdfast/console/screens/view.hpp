@@ -12,6 +12,8 @@ struct scene {
   verdict judged;
   int width = 0;
   bool tree = false;
+  bool traces = false; ///< an actor's page shows its trace instead of its inspection
+  std::int64_t trace_id = 0; ///< lines of earlier traces are hidden
 };
 
 struct view {
