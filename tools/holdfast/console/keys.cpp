@@ -186,6 +186,15 @@ private:
     if (chosen_ == nullptr || state_.help || state_.inside)
       return {};
     looks_.chosen = chosen_->key;
+    if (state_.shown == at_waits) {
+      const line& cause = chosen_->facts->list("Steps").back();
+      const auto* of = now_.seen.find(cause.text("Member"));
+      if (of != nullptr && now_.seen.answers(*of)) {
+        state_.lists[at_actors] = {of->id + " " + cause.text("Actor"), "", std::nullopt, false, {}};
+        state_.member.clear();
+        state_.shown = at_actors;
+      }
+    }
     state_.inside = true;
     state_.traces = false;
     state_.trace_filter.clear();
@@ -319,6 +328,8 @@ command actor_command(std::string verb, const std::string& actor, const std::str
 std::optional<command> refresh_of(const console_state& state, const model& seen) {
   if (state.paused || !seen.hello().flag("MayControl"))
     return std::nullopt;
+  if (state.shown == at_waits)
+    return why_waiting;
   const auto& key = state.lists[at_actors].chosen; // "MEMBER ACTOR"
   const auto blank = key.find(' ');
   if (state.shown != at_actors || !state.inside || state.traces || blank == std::string::npos)

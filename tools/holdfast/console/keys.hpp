@@ -41,6 +41,7 @@ struct wish {
 
 /// The command that asks for the steps of one write.
 [[nodiscard]] command trace_of_write(std::int64_t index);
+inline const command why_waiting{"why", R"("Members":[])"};
 inline const command trace_of_slow_writes{"trace", R"("Slow":true)"};
 
 } // namespace holdfast::cli::console

@@ -32,6 +32,7 @@ public:
   live_console(cluster_connection* cluster, recorder& record, timeline past, live_options options)
       : cluster_{cluster}, record_{record}, past_{std::move(past)}, state_{std::move(options.state)},
         lasts_{options.lasts}, terminal_{options.colours} {
+    state_.live = cluster != nullptr;
     if (cluster == nullptr)
       go_to(past_.first_ms());
   }

@@ -43,7 +43,7 @@ void fall_silent(member& one) {
   one.sampled = false;
   one.coming.clear();
   one.findings.clear();
-  one.inspection = nullptr;
+  one.inspection = one.waits = nullptr;
 }
 
 void apply_reach(member& of, const line_ptr& told) {
@@ -86,6 +86,8 @@ void model::apply(const line_ptr& told) {
     journal_.add(told);
   else if (kind == "inspection")
     of->inspection = told;
+  else if (kind == "waits")
+    of->waits = told;
   else if (kind == "history")
     apply_history(*of, *told);
   else if (kind == "write" || kind == "mark" || kind == "message" || kind == "traced")

@@ -36,6 +36,7 @@ struct member {
   std::deque<line_ptr> messages;                                  ///< of the last trace of one of its actors
   line_ptr traced;                                                ///< the end of that trace
   line_ptr inspection;                                            ///< the last one, of any of its actors
+  line_ptr waits;                                                 ///< of the members that it relays too
 
   line_ptr away;           ///< null: the relay reaches it
   bool direct = false;     ///< the client has a socket of its own to it

@@ -37,7 +37,7 @@ bool belongs_to_view(const std::string& kind, const std::string& view_name) {
   static const std::multimap<std::string, std::string> kinds{
       {"cluster", "node"}, {"cluster", "link"}, {"actors", "actor"},    {"writes", "write"},
       {"address", "vip"},  {"files", "file"},   {"journal", "journal"}, {"findings", "finding"},
-      {"supervision", "actor"}, {"supervision", "journal"}};
+      {"supervision", "actor"}, {"supervision", "journal"}, {"waits", "waits"}};
   const auto [first, last] = kinds.equal_range(view_name);
   return view_name.empty() ||
          std::any_of(first, last, [&kind](const auto& one) { return one.second == kind; });
@@ -91,11 +91,16 @@ public:
     if (!goes_on)
       cluster->gather(seen_, taker, wished_.view != "journal");
     while (goes_on && !met_ && around_.out && !is_over()) {
-      if (const auto one = cluster->lines().next(fastest_pace / 5))
-        take(*one);
+      const auto one = cluster->lines().next(fastest_pace / 5);
+      if (!one)
+        continue;
+      take(*one);
+      const bool new_sample = one->told->kind() == "sampled" && one->told->text("Node") == seen_.hello().text("Node");
+      if (const auto refresh = refresh_of(state_, seen_); refresh && new_sample && cluster->lines().settled())
+        cluster->lines().ask(*refresh);
     }
-    if (state_.shown == at_writes && seen_.hello().flag("MayControl") && !until_) {
-      cluster->lines().ask(trace_of_slow_writes);
+    if ((state_.shown == at_writes || state_.shown == at_waits) && seen_.hello().flag("MayControl") && !until_) {
+      cluster->lines().ask(state_.shown == at_writes ? trace_of_slow_writes : why_waiting);
       cluster->gather(seen_, taker, false);
     }
     if (!goes_on && !until_)

@@ -55,13 +55,14 @@ text_line head_line(const scene& now) {
                                                    : out;
 }
 
-text_line tab_line(const scene& now, std::size_t shown) {
-  constexpr int room_for_all_titles = 94;
-  const int room_for_titles = shown == at_supervision ? room_for_all_titles : 78;
+text_line tab_line(const scene& now, std::size_t shown, bool live) {
+  const bool has_waits = live || shown == at_waits;
+  const int room_for_all_titles = has_waits ? 103 : 94;
+  const int room_for_titles = shown >= at_supervision ? room_for_all_titles : 78;
   text_line out;
-  for (std::size_t i = 0; i < views.size(); ++i) {
+  for (std::size_t i = 0; i < views.size() - (has_waits ? 0 : 1); ++i) {
     auto title = fmt::format("{}", i + 1);
-    if (now.width >= (i == at_supervision ? room_for_all_titles : room_for_titles) || i == shown)
+    if (now.width >= (i >= at_supervision ? room_for_all_titles : room_for_titles) || i == shown)
       title += std::string{" "} + views[i]->title;
     const bool calls = i == at_findings && now.judged.needing_attention > 0;
     title += calls ? fmt::format("({})", now.judged.needing_attention) : "";
@@ -123,7 +124,8 @@ screen foot_lines(const scene& now, const console_state& state) {
   const std::string last = "  ? help  q quit";
   std::string keys = state.help || state.inside ? " Esc back" : "";
   for (const char* more : {state.help || (state.inside && state.shown != at_actors) ? "" : shown.keys,
-                           controls && !state.help ? shown.controls : "", "/ filter", "s sort", "p pause",
+                           controls && !state.help ? shown.controls : "",
+                           state.live && state.shown == at_cluster ? "9 waits" : "", "/ filter", "s sort", "p pause",
                            "[ ] time", "m member", "w write"}) {
     if (*more != '\0' && cells_of(keys) + cells_of(more) + cells_of(last) + 2 <= now.width)
       keys += (keys.empty() ? " " : "  ") + std::string{more};
@@ -174,6 +176,8 @@ const row* chosen_row(const table& list, const console_state& state) {
 screen opened_page(const scene& now, const console_state& state, const row* chosen) {
   screen out;
   if (state.help) {
+    if (state.live)
+      append(out, labelled(now, "9", "show what is waiting, and why"));
     for (const auto& [keys, meaning] : key_help)
       append(out, labelled(now, keys, meaning));
   } else if (state.inside) {
@@ -188,7 +192,7 @@ screen draw(const model& seen, const console_state& state, int width, int height
   const scene now{seen, judge(seen), width, state.tree, state.traces, state.paused ? 0 : state.trace_id};
   const auto list = shown_list(now, state);
   const auto foot = foot_lines(now, state);
-  screen out{head_line(now), tab_line(now, state.shown), mode_line(now, state, list)};
+  screen out{head_line(now), tab_line(now, state.shown, state.live), mode_line(now, state, list)};
   append(out, body_lines(now, state, list, std::max(height - frame_lines, 1)));
   // A question covers the end of the view, whose rows stay where they are. It is the last to be cut off.
   out.resize(static_cast<std::size_t>(std::max<std::ptrdiff_t>(height - std::ssize(foot), 1)));

@@ -38,6 +38,7 @@ struct console_state {
   bool traces = false;        ///< see scene, as for the next one
   std::int64_t trace_id = 0;
   std::string trace_filter{};
+  bool live = false; ///< at a terminal and connected, so that it can ask for waits
 };
 
 /// The list of the view that is shown, as the person sees it.

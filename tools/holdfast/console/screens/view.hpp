@@ -37,7 +37,8 @@ enum view_index : std::uint8_t {
   at_files,
   at_journal,
   at_findings,
-  at_supervision
+  at_supervision,
+  at_waits
 };
 
 extern const view cluster_view;
@@ -48,10 +49,11 @@ extern const view files_view;
 extern const view journal_view;
 extern const view findings_view;
 extern const view supervision_view;
+extern const view waits_view;
 
-inline constexpr std::array<const view*, 8> views{&cluster_view,  &actors_view,     &writes_view,
+inline constexpr std::array<const view*, 9> views{&cluster_view,  &actors_view,     &writes_view,
                                                   &address_view,  &files_view,      &journal_view,
-                                                  &findings_view, &supervision_view};
+                                                  &findings_view, &supervision_view, &waits_view};
 
 // What several views show.
 
