@@ -1,6 +1,7 @@
 // actors: the live tree of a member, and the verbs that act on one actor of any member.
 #include "tools/holdfast/client/actor_control.hpp"
 #include "tools/holdfast/commands/commands.hpp"
+#include "tools/holdfast/console/runs.hpp"
 
 namespace holdfast::cli {
 
@@ -36,15 +37,36 @@ void add_actor_verb(CLI::App& actors, const std::string& verb, const std::string
   });
 }
 
+void add_inspection_commands(CLI::App& actors, context& c) {
+  auto options = std::make_shared<console::actor_options>();
+  const auto around = [&c] { return console::surroundings{c.config, c.make_transport, c.env, c.result_stream()}; };
+  auto* inspect = actors.add_subcommand("inspect", "show an actor's state, queue, tasks and times");
+  auto* trace = actors.add_subcommand("trace", "print an actor's messages and task steps as they happen");
+  for (auto* command : {inspect, trace}) {
+    command->add_option("name", options->actor, "the actor, as `holdfast actors` lists it")
+        ->required()
+        ->check([](const std::string& name) { return name.empty() ? "must not be empty" : ""; });
+    command->add_option("--on", options->member, "member name or ConsensusID; default: the connected node");
+  }
+  trace->add_option("--filter", options->filter, "words that a line must contain, or with a leading ! must not");
+  const auto set_duration = [options](const std::string& word) { options->lasts = std::chrono::milliseconds(duration_ms(word)); };
+  trace->add_option_function<std::string>("--for", set_duration, "exit after this duration; default: 15s")->type_name("TIME");
+  inspect->callback([=] { console::run_inspect(around(), *options); });
+  trace->callback([=] { console::run_actor_trace(around(), *options); });
+  actors.add_subcommand("why", "show what is waiting in the cluster, and follow each wait to its cause")
+      ->callback([=] { console::run_why(around()); });
+}
+
 } // namespace
 
 void add_actor_commands(CLI::App& app, context& c) {
   auto* actors =
-      app.add_subcommand("actors", "list a member's actors; kill, stall, suspend, resume or revive one");
+      app.add_subcommand("actors", "list, inspect, trace and control actors; explain waits");
   actors->callback([actors, &c] {
     if (actors->get_subcommands().empty())
       list_actors(c);
   });
+  add_inspection_commands(*actors, c);
   add_actor_verb(*actors, "kill", "terminate an actor; its supervisor restarts it", c);
   add_actor_verb(*actors, "stall", "make an actor appear stuck; a supervisor restarts it", c);
   add_actor_verb(*actors, "suspend", "pause an actor for at most a minute", c);

@@ -42,6 +42,17 @@ struct journal_wish {
   bool json = false;
 };
 
+struct actor_options {
+  std::string actor;
+  std::string member; ///< name or ConsensusID; empty: the connected one
+  std::string filter;
+  std::chrono::milliseconds lasts{15'000};
+};
+
+void run_inspect(const surroundings& around, const actor_options& options);
+void run_why(const surroundings& around);
+void run_actor_trace(const surroundings& around, const actor_options& options);
+
 [[nodiscard]] std::vector<std::string> view_names();
 
 /// Returns the exit code (verdict.hpp).
