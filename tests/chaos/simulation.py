@@ -133,6 +133,7 @@ def liveness_keeps_faults(tool):
     for actor in ("boot", "etcd"):
         run = simulate(tool, f"cluster members 1\nactor suspend {actor} at 1\nliveness within 1s\n")
         expect(run.status == 1 and "BAD  liveness" in run.output and f"{actor} port" in run.output, run.output)
+        expect(f'"Actor":"{actor}"' in (run.folder / "inspection-end-1.json").read_text(), "the failed run kept no inspection")
 
 
 def finds_planted_bugs(tool):

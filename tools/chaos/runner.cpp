@@ -4,6 +4,7 @@
 #include "tools/chaos/checks/logged_terms.hpp"
 #include "tools/chaos/cluster/json_edit.hpp"
 #include "tools/chaos/faults/nemesis.hpp"
+#include "tools/chaos/report/inspections.hpp"
 #include "tools/chaos/scenario/scenario_words.hpp"
 #include "tools/chaos/workload/administrators.hpp"
 #include "tools/chaos/workload/etcd_clients.hpp"
@@ -68,6 +69,20 @@ public:
         admins_(cluster_, what, out.record, options.seed, [this](const std::string& text) { say(text); }) {}
 
   asio::awaitable<void> run() {
+    std::exception_ptr thrown;
+    try {
+      co_await run_and_judge();
+    } catch (const std::exception&) {
+      thrown = std::current_exception();
+    }
+    if (thrown || !out_.verdict.passed)
+      co_await save_inspections(cluster_, options_.folder, "end");
+    if (thrown)
+      std::rethrow_exception(thrown);
+  }
+
+private:
+  asio::awaitable<void> run_and_judge() {
     expect_success(true);
     co_await cluster_.form();
     first_active_ = co_await workload_.prepare();
@@ -121,7 +136,6 @@ public:
     give_verdict();
   }
 
-private:
   [[nodiscard]] bool reports_times() const { return options_.times == time_bounds::reported; }
 
   /// Long enough for an election.
@@ -257,6 +271,8 @@ private:
                             std::string(word_of(one.condition)) + " within " +
                             std::to_string(cluster_.limit(one.time).count()) + " ms");
         say(troubles_.back());
+        if (!meant_to_break()) // the healing will remove the cause
+          co_await save_inspections(cluster_, options_.folder, "timeout");
         co_return;
       }
       co_await sleep_for(reports_times() ? 50ms : 10ms); // polling adds to the load of a busy host

@@ -167,6 +167,7 @@ support_parts facts_of_member(session& member, const std::string& id,
       {"members.json", "system/consensus/peers"},
       {"info.json", "info"},
       {"actors.json", "system/actors"},
+      {"inspection.json", "system/actors/inspection"},
       {"address.json", "system/vip"},
       {"pair.json", "system/standby"},
       {"interfaces.json", "interfaces"},
@@ -209,6 +210,7 @@ support_parts facts_of_member(session& member, const std::string& id,
     }
     return lines;
   });
+  add("waits.jsonl", [&] { return console_answer(member, R"({"Do":"why","Id":1})", "waits"); });
   return out.take();
 }
 
