@@ -1,5 +1,6 @@
 // The view Actors: those of all members, and one of them with its messages (#/actors/MEMBER/ACTOR).
 import {h, redraw} from './dom.js';
+import {graph, inspection, poll, stopPolling} from './inspection_views.js';
 import {answers, memberOf, model, now} from './model.js';
 import {badge, empty, facts, filterField, link, memberLink, passes, problem, section, table} from './parts.js';
 import {command} from './stream.js';
@@ -17,14 +18,14 @@ function allActors(state) {
     {title: 'Actor', cell: one => link(one.Actor, 'actors', one.Node, one.Actor), sort: one => one.Actor},
     {title: 'Member', cell: one => one.Name, sort: one => `${one.Name} ${one.Actor}`},
     {title: 'State', cell: stateBadge, sort: one => one.State},
-    figure('Queue', 'Queue', count), figure('Messages/s', 'PerSecond', count), figure('Busy', 'BusyPercent', percent),
+    figure('Queue', 'Mailbox', count), figure('Messages/s', 'PerSecond', count), figure('Busy', 'BusyPercent', percent),
     figure('Mean', 'MeanUs', latency), figure('p99', 'P99Us', latency), figure('Wait', 'WaitUs', latency), figure('Restarts', 'Restarts', count),
   ], rows, {order: state.order ??= {by: 'Member'}, none: state.filter ? 'No actor matches the filter.' : 'Loading…'}));
 }
 
 function trace(state, member, actor) {
   Object.assign(state, {messages: [], ended: null, error: ''});
-  state.tracing = command({Do: 'trace', Actor: actor, Members: [member.id]}, line => {
+  state.tracing = command({Do: 'trace', Actor: actor, Members: [member.id], Filter: state.filter}, line => {
     if (line.Kind === 'message') state.messages.unshift(line);
     if (line.Kind === 'refused') Object.assign(state, {error: line.Why, tracing: 0});
     if (line.Kind === 'traced') Object.assign(state, {ended: line, tracing: 0});
@@ -35,13 +36,15 @@ function trace(state, member, actor) {
 const stopTrace = state => state.tracing && command({Do: 'stop', Of: state.tracing});
 
 const messages = (state, member, name) => section('Messages',
-  h('button', {onclick: () => (state.tracing ? stopTrace(state) : trace(state, member, name))}, state.tracing ? 'Stop' : 'Trace'),
+  [filterField(state, 'Filter of the next trace'),
+    h('button', {onclick: () => (state.tracing ? stopTrace(state) : trace(state, member, name))}, state.tracing ? 'Stop' : 'Trace')],
   problem(state.error),
   state.ended?.LeftOut > 0 && empty(`The trace has ended; ${plural(state.ended.LeftOut, 'message')} omitted.`),
   table('Messages', [
     {title: 'Time', cell: one => `${clock(one.AtUs / 1000)}.${String(Math.floor(one.AtUs / 1000) % 1000).padStart(3, '0')}`},
-    {title: 'Type', cell: one => one.Word},
+    {title: 'Type', cell: one => one.Task || one.Word},
     {title: 'From', cell: one => one.From || NONE},
+    {title: 'After', cell: one => (one.Awaited ? `${micros(one.AwaitedUs)} for ${one.Awaited}` : NONE)},
     {title: 'Waited', number: true, cell: one => (one.WaitedUs >= 0 ? micros(one.WaitedUs) : NONE)},
     {title: 'Took', number: true, cell: one => micros(one.TookUs)},
   ], state.messages ?? [], {none: 'A trace shows the last messages and those of the next 15 seconds, never their contents.'}));
@@ -61,12 +64,20 @@ function oneActor(state, member, name) {
       ['Watches', list(actor.Watches)], ['Watched by', list(actor.WatchedBy)],
       ['Last error', actor.LastError || 'none']])),
     model.hello.MayControl && messages(state, member, name),
+    inspection(state),
   ];
 }
 
 export const actors = {
   title: 'Actors',
   kinds: ['actor'],
-  leave: stopTrace,
-  draw: (state, [member, name]) => (name ? oneActor(state, memberOf(member), name) : allActors(state)),
+  enter: (state, [member, name]) => poll(state, {Do: 'inspect', Actor: name, Members: [member ?? model.hello.Node]}),
+  leave(state) {
+    stopTrace(state);
+    stopPolling(state);
+  },
+  draw(state, [word, name]) {
+    const member = memberOf(word ?? model.hello.Node);
+    return name ? oneActor(state, member, name) : [!!member && model.hello.MayControl && graph(state, member), allActors(state)];
+  },
 };

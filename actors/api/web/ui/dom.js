@@ -1,7 +1,7 @@
 // Describes elements, and brings the document in line with a description. Elements that stay are changed in place, so
 // focus, selection and scrolling survive each sample. Text enters the document as text nodes alone.
 
-const SVG = new Set(['svg', 'path', 'line']);
+const SVG = new Set(['svg', 'path', 'line', 'g', 'rect', 'text', 'title']);
 const described = new WeakMap(); // element → the attributes that it was last given
 
 // h('td.number', {title: '…'}, children…). Attributes that begin with "on" are handlers; one that is false or null is left

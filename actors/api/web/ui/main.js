@@ -3,6 +3,7 @@ import {actors} from './actor_views.js';
 import {forgetLogIn, logIn, session} from './api.js';
 import {address, members, overview} from './cluster_views.js';
 import {announce, h, paintWith, redraw, show} from './dom.js';
+import {waits} from './inspection_views.js';
 import {keys} from './key_views.js';
 import {journal, logs} from './line_views.js';
 import {machines} from './machine_views.js';
@@ -17,7 +18,7 @@ import {changePassword} from './tasks.js';
 import {plural, span} from './words.js';
 import {writes} from './write_views.js';
 
-const VIEWS = {overview, members, writes, actors, supervision, address, services, machines, files, objects, keys, journal, logs};
+const VIEWS = {overview, members, writes, actors, waits, supervision, address, services, machines, files, objects, keys, journal, logs};
 const STALE_MS = 2500; // a connection that is back sooner is not worth a word
 const DEFAULT_USER = 'rocketskates';
 

@@ -20,7 +20,7 @@ const commands = new Map(); // Id → who takes the lines that answer it
 // Sends a command; `taker` gets each line that bears its Id. Answers the Id.
 export function command(words, taker = () => {}) {
   if (socket?.readyState !== WebSocket.OPEN) return taker({Kind: 'refused', Why: `${location.host} does not respond.`});
-  commands.set(++lastId, {taker, until: words.Actor ? 'traced' : 'done'});
+  commands.set(++lastId, {taker, until: words.Do === 'trace' && words.Actor ? 'traced' : 'done'});
   socket.send(JSON.stringify({...words, Id: lastId}));
   return lastId;
 }
