@@ -125,10 +125,12 @@ const top = () => h('header.top',
     h('a', {href: place(name), 'aria-current': name === shown.name && 'page'}, view.title))));
 
 function lostNotice() {
-  const others = model.members.filter(one => one.id !== model.hello.Node && one.url?.startsWith('https://'));
+  // At the virtual IP, the member that responded last is the likeliest survivor.
+  const others = model.members.filter(one => one.url?.startsWith('https://') && one.url.replace(/(:443)?\/?$/, '') !== location.origin)
+    .sort((a, b) => !!a.away - !!b.away);
   return h('p.notice.error', h('span', h('b', `${location.host} does not respond. `),
     model.heardMs > 0 && `What you see is ${span(Date.now() - model.heardMs)} old. `, 'The page keeps trying.',
-    others.length > 0 && [' Other members:', others.map(one => [' ', h('a', {href: `${one.url.replace(/\/$/, '')}/ui/${location.hash}`}, one.name)])]));
+    others.length > 0 && [' Try a member’s own address:', others.map(one => [' ', h('a', {href: `${one.url.replace(/\/$/, '')}/ui/${location.hash}`}, one.name)])]));
 }
 
 const passwordNotice = () => h('p.notice.error', h('span', h('b', `${DEFAULT_USER} still has the default password.`), ' Anyone who can reach this address has full control of the cluster.'),
