@@ -19,6 +19,8 @@ OF_THE_HOST = {"slow-disk", "disk-full", "loop-late"}
 
 
 def check_value(value, shape, where):
+    if "$ref" in shape:
+        shape = {"type": "object", **SCHEMA["definitions"][shape["$ref"].rpartition("/")[2]]}
     wanted = shape["type"]
     expect(isinstance(value, TYPES[wanted]) and isinstance(value, bool) == (wanted == "boolean"), f"{where} is no {wanted}: {value!r}")
     _, listed, words = shape.get("description", "").partition("One of: ")

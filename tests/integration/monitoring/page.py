@@ -162,6 +162,36 @@ def every_view_is_legible_and_shows_markup_as_text(cluster, browser):
     kept_to_itself(cluster, browser, "WebSocket is closed before")  # the page abandons a slow connection and opens another
 
 
+def draws_the_actors_and_explains_a_wait(cluster, browser):
+    active = cluster.active()
+    passive = next(node for node in cluster.nodes if node is not active)
+    browser.go(f"actors/server-{active.k}", f"Message rates on server-{active.k}")
+    edges = "return [...document.querySelectorAll('.graph .edge title')].map(one => one.textContent).join()"
+    admin = active.client()
+    wait_for(lambda: admin.request("PUT", "/api/v3/kv/graph", b"x") and all(
+        re.search(rf"{edge}: [\d.,]+/s", browser.run(edges)) for edge in ("api to replay", "replay to consensus", "consensus to log_writer")),
+        30, "the path of a write in the graph", step=0.2)
+    admin.request("DELETE", "/api/v3/kv/graph")
+    browser.check_legible("the graph")
+    passive.client().call("POST", "system/actors/rotation/suspend")
+    browser.use("Waits")
+    browser.sees("is suspended, with", "main")
+    browser.check_legible("the waits")
+    browser.run("[...document.querySelectorAll('tr')].find(row => row.innerText.includes('is suspended')).querySelector('a').click()")
+    for text in (f"server-{passive.k}", "Last known state", "certificate authorities", "Handling times"):
+        browser.sees(text, "main")
+    browser.sees("tick\trotation\t1", "[aria-label=Mailbox]")
+    browser.check_legible("an inspection")
+    passive.client().call("POST", "system/actors/rotation/resume")
+    browser.use("Filter of the next trace", "poke")
+    browser.use("Trace")
+    browser.sees("for consensus", "[aria-label=Messages]")
+    expect("tick" not in browser.text("[aria-label=Messages]"), "the trace is not filtered")
+    browser.go("members", "Links between members")
+    wait_for(lambda: "actor-suspended" not in browser.text(), 30, "the finding to end")
+    kept_to_itself(cluster, browser, "WebSocket is closed before")
+
+
 def stored_key(admin, name):
     """(value, lifetime in ms, sealed), or None."""
     found = [one for one in admin.call("GET", "kv?decode=true&prefix=" + urllib.parse.quote(name))["Keys"] if one["Key"] == name]
@@ -301,11 +331,14 @@ def shows_the_etcd_keyspace_where_it_is_used(cluster, browser):
 
 
 def reads_without_a_quorum(cluster, browser):
-    page, (node, *others) = browser.driver.current_url, cluster.nodes
+    page, node = browser.driver.current_url, cluster.active()
+    others = [one for one in cluster.nodes if one is not node]
     node.client().call("POST", "files/stale/old.html", b"old", {"Content-Type": "application/octet-stream"})
     wait_for(lambda: node.client().request("GET", "/api/v3/files/stale/old.html?consistency=local")[0] == 200, 30, "its copy")
     for other in others:
         other.signal(signal.SIGSTOP)
+    browser.sees("own address:", ".notice")
+    browser.sees(f"server-{node.k}", ".notice")  # it served the page, and has given up the virtual IP
     browser.driver.get(f"https://{node.address}:8092/ui/")
     log_in(browser, USER, PASSWORD)
     browser.sees("Writes unavailable")
@@ -588,6 +621,7 @@ def main():
                           "the cluster's certificate")
         with Browser(place.path, [key_of(pem) for pem in (shared, *own)]) as browser:
             run_tests([logs_in_and_shows_all_members, every_view_is_legible_and_shows_markup_as_text, offers_the_join_command,
+                       draws_the_actors_and_explains_a_wait,
                        edits_keys_without_damage, downloads_files, shows_addresses_priorities_and_log_times,
                        shows_the_etcd_keyspace_where_it_is_used, an_accepted_switchover_is_not_done,
                        *[tasks_say_what_will_happen_and_do_it] * SOAK,

@@ -18,7 +18,8 @@ from steady import STEADY_ACTIVE, freeze
 from timing import DEADLINE, figure
 
 OF_A_MEMBER = {"health.json", "settings.json", "members.json", "info.json", "actors.json", "address.json", "pair.json",
-               "interfaces.json", "log.json", "metrics.txt", "journal.jsonl", "slowest-writes.jsonl", "last-messages.jsonl"}
+               "interfaces.json", "log.json", "metrics.txt", "journal.jsonl", "slowest-writes.jsonl", "last-messages.jsonl",
+               "inspection.json", "waits.jsonl"}
 
 
 def ring_timers(cli, cluster):
