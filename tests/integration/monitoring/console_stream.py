@@ -245,6 +245,13 @@ def a_trace_ends_with_its_client(node, stream):
     wait_for(has_a_place, 1, "the end of the trace")
 
 
+def queued_for(stream):
+    """The bytes that the daemon's kernel holds for this client."""
+    port = f":{stream.socket.connection.getsockname()[1]:04X}"
+    with open("/proc/net/tcp") as table:
+        return sum(int(row[4].partition(":")[0], 16) for row in map(str.split, table) if row[2].endswith(port))
+
+
 def test_clients_that_do_not_read(cluster):
     """The kernel would take megabytes for each of them, so the test asks for the journal until it takes no more."""
     active, _, _ = roles(cluster)
@@ -266,10 +273,17 @@ def test_clients_that_do_not_read(cluster):
         grown = resident(active) - before
         print(f"50 clients that do not read: {(before - alone) >> 10} KiB for their connections, {grown >> 10} KiB more later", flush=True)
         figure("memory growth with 50 consoles that do not read", grown >> 10, at_most=2048, unit="KiB")
+        queued = {}  # by the number of samples
+
+        def is_full():
+            samples = len(reader.of_kind("node"))
+            return queued.setdefault(samples, queued_for(stalled[0])) == queued.get(samples - 8)
+        reader.until(is_full, "the kernel to take nothing during eight samples")
         more = [WebSocket(active, PATH + "?members=self") for _ in range(14)]
         expect(more[-1].status == 503 and more[0].status == 101, "64 consoles a member")
         a_trace_ends_with_its_client(active, reader)
     stalled[0].socket.connection.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1 << 20)
+    stalled[0].socket.connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_WINDOW_CLAMP, 1 << 20)  # it does not grow with the buffer
     gap = stalled[0].until(lambda: stalled[0].lines[-1]["Kind"] == "gap" and stalled[0].lines[-1], "the word on what was dropped")
     expect(gap["Dropped"] > 0, gap)
     for one in (*more, *(stream.socket for stream in stalled)):
