@@ -55,6 +55,7 @@ runtime::task serve_as_actor(const api_port& port, api_instance& instance,
         unavailable(head.method_name,
                     "The api actor is suspended: try another member, or run holdfast actors resume api");
     error.not_done = true;
+    error.cause = "suspended";
     return exchange->respond(to_response(error));
   }
   // A join restarts the actor, and its client must still get the response.

@@ -171,8 +171,12 @@ bool session::try_token(const std::string& token) {
   probe.path = "info";
   probe.one_node = false;
   decorate(probe);
-  const reply answer =
-      reach(probe, [&](const std::string& address) { return how_->perform(address, probe); });
+  const reply answer = reach(probe, [&](const std::string& address) {
+    auto got = how_->perform(address, probe);
+    auto members = probe;
+    members.path = "system/consensus/peers"; // a suspended API still serves it
+    return got.header("x-holdfast-cause") == "suspended" ? how_->perform(address, members) : got;
+  });
   if (!http_status::is_error(answer.status))
     return true;
   token_.clear();
