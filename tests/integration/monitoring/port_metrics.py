@@ -69,6 +69,7 @@ def traces(nodes):
     text = subprocess.check_output([sys.argv[2], "-E", f"https://{nodes[0].address}:{nodes[0].api_port}", "-U", USER, "-P", PASSWORD,
                                     "trace", "slow"], text=True, env={"HOME": str(nodes[0].root.parent)})
     contains(text, "etcd Put json")
+    contains(text, "boot /files/large")
 
 
 def suspended_actors_cause_server_errors(nodes):

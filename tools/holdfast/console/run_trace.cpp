@@ -58,6 +58,11 @@ public:
     for (const auto& write : list.rows)
       writes.push_back(sources_.at(write.facts));
     report_.raw("Writes", msg::json_list(writes));
+    std::vector<std::string> requests;
+    for (const auto& request : requests_)
+      requests.push_back(sources_.at(request));
+    report_.raw("Requests", msg::json_list(requests));
+    print(slow_requests(seen_, requests_, around_.width()));
     if (list.rows.empty())
       return;
     text_ << "\n";
@@ -79,6 +84,8 @@ private:
     const auto take = [this](const received& got) {
       if (got.told->kind() == "refused")
         throw failure{"the trace was refused: " + got.told->text("Why")};
+      if (got.told->kind() == "request")
+        requests_.push_back(got.told);
       seen_.apply(got.told);
       sources_[got.told] = got.json;
     };
@@ -127,6 +134,7 @@ private:
   const surroundings& around_;
   cluster_connection cluster_;
   model seen_;
+  std::vector<line_ptr> requests_; ///< those that wrote nothing
   std::map<line_ptr, std::string> sources_; ///< the JSON text of each line
   msg::json_object report_;
   std::ostream text_{around_.config.output.wants_json() ? nullptr : around_.out.rdbuf()}; ///< null discards
