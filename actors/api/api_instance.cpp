@@ -14,6 +14,7 @@
 #include "actors/protocol/health_json.hpp"
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/inspection/actor_state.hpp"
+#include "actors/runtime/inspection/task_list.hpp"
 #include "actors/runtime/tasks.hpp"
 #include "actors/serving/port_metrics.hpp"
 #include "objects/bootstrap.hpp"
@@ -132,6 +133,8 @@ awaitable<void> api_instance::handle(std::shared_ptr<net::http_exchange> exchang
   const auto& head = exchange->head();
   const auto* found = router_.find(head.method, head.path).found;
   runtime::name_task(found != nullptr ? found->name : "unknown route", head.peer);
+  if (!head.wants_websocket && head.header("prefer").empty())
+    runtime::expect_data();
   // Checked on the member that the browser talks to. A member that gets the request from there is asked under
   // another host name.
   if (head.peer_node.empty() && forged_by_page(head)) {

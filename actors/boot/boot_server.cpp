@@ -1,6 +1,6 @@
 #include "actors/boot/boot_server.hpp"
 
-#include "actors/runtime/inspection/waits.hpp"
+#include "actors/runtime/inspection/task_list.hpp"
 #include "actors/serving/amended_exchange.hpp"
 #include "actors/serving/metered_work.hpp"
 #include "actors/serving/port_metrics.hpp"
@@ -415,6 +415,7 @@ runtime::task boot_server::handle(exchange_ptr exchange, bool on_api_port) {
   exchange = with_amended_responses(std::move(exchange), boot_measurement(parts_.node.other_requests));
   const auto& head = exchange->head();
   runtime::name_task("GET boot file");
+  runtime::expect_data();
   runtime::set_task_user(std::string_view(head.peer).substr(0, head.peer.rfind(':')));
   auto refusal = refusal_for_role(head);
   if (!on_api_port)

@@ -228,7 +228,7 @@ runtime::task forwarder::cancel_late_batches() {
 
 runtime::task forwarder::receive(std::shared_ptr<net::http_exchange> exchange) {
   const auto& head = exchange->head();
-  runtime::name_task("forwarded batch", head.peer);
+  runtime::name_task("forwarded batch");
   const auto& role = shared_.role;
   auto state = co_await shared_.source.applied();
   const bool from_member = state && !key_in(*state).empty() &&

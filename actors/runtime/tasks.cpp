@@ -75,7 +75,11 @@ std::shared_ptr<task_record> make_record(const std::shared_ptr<task_scope>& scop
 
 /// Lists the task until the result is destroyed.
 auto list_task(task_record& record) {
-  const auto unlist = [](task_record* listed) { listed->unlink(); };
+  const auto unlist = [](task_record* listed) {
+    if (!listed->has_user && !listed->client.empty())
+      listed->list->count_requests(listed->client, 1, listed->step_ns);
+    listed->unlink();
+  };
   record.started_ns.store(record.step_ns, std::memory_order_relaxed);
   record.list->live.push_back(record);
   return std::unique_ptr<task_record, decltype(unlist)>(&record, unlist);

@@ -307,6 +307,7 @@ boost::asio::awaitable<bool> api_auth::check_password(const basic_credential& gi
   // After a restart all clients log in at once. Equal credentials share one check, and one place in the queue.
   if (const auto running = checks_.find(key); running != checks_.end()) {
     const auto other = running->second;
+    runtime::note_wait("a password check", true);
     co_await other->changed(0, runtime::clock::time_point::max());
     if (const auto verdict = other->get())
       co_return *verdict;
@@ -345,6 +346,7 @@ boost::asio::awaitable<api_auth::turn_ptr> api_auth::worker_turn() {
     });
     while (worker_busy_) {
       boost::system::error_code woken;
+      runtime::note_wait("its turn for a password check", true);
       co_await timer.async_wait(boost::asio::redirect_error(boost::asio::use_awaitable, woken));
     }
   }

@@ -32,6 +32,7 @@ awaitable<void> hold_back(milliseconds time) {
   if (time.count() <= 0)
     co_return;
   runtime::timer timer(co_await boost::asio::this_coro::executor, time);
+  runtime::note_wait("the delay after failed logins", true);
   co_await timer.async_wait(boost::asio::use_awaitable);
 }
 

@@ -18,6 +18,7 @@ using runtime::label_text;
 
 constexpr std::size_t most_task_groups = 32;
 constexpr std::size_t most_listed_users = 8;
+constexpr std::int64_t stalled_connection_ms = 2000;
 
 /// Buckets that grow by a factor of four. Empty ones are left out.
 std::vector<time_bucket> buckets_of(const runtime::time_histogram& times) {
@@ -121,9 +122,15 @@ private:
     return ms_since(is_described(task) ? task.described_ns : std::max(task.step_ns, task.started_ns.load()));
   }
 
+  [[nodiscard]] bool is_stalled(const runtime::task_record& task) const {
+    return task.expects_data && task.noted.what == nullptr && wait_ms(task) >= stalled_connection_ms;
+  }
+
   [[nodiscard]] wait_report wait_of(const runtime::task_record& task) const {
     if (is_described(task))
       return report_of(task.described, wait_ms(task));
+    if (is_stalled(task))
+      return report_of({"its client to send or read data"}, wait_ms(task));
     const auto& noted = task.noted;
     return report_of({noted.what != nullptr ? noted.what : task.awaited(),
                       noted.actor,
@@ -151,7 +158,8 @@ private:
       const runtime::label name = task.name;
       if (name == nullptr)
         continue;
-      const auto delay_ms = task.noted.blocking || is_described(task) ? wait_ms(task) : -1;
+      const auto delay_ms =
+          task.noted.blocking || is_described(task) || is_stalled(task) ? wait_ms(task) : -1;
       const auto place = places.try_emplace(
           {name, task.sender, task.awaited(), task.client, task.described.member}, groups.size());
       auto& into = place.second ? groups.emplace_back() : groups[place.first->second];

@@ -92,7 +92,7 @@ private:
     if (actor.users.empty() || actor.users.front().per_second < notable_rate)
       return;
     const auto& busiest = actor.users.front();
-    found_.push_back({{"other clients", 1, -1}});
+    found_.push_back({{"load on " + actor.actor, 1, -1}});
     add_step(at, &busiest,
              fmt::format("{} sends {} requests/s, and has {} under way", busiest.user, busiest.per_second,
                          busiest.under_way));

@@ -75,6 +75,11 @@ void name_task(label name, std::string_view peer) {
   current_task->client = peer.substr(0, peer.rfind(':'));
 }
 
+void expect_data() {
+  if (current_task != nullptr)
+    current_task->expects_data = true;
+}
+
 void set_task_user(std::string_view user) {
   if (current_task == nullptr || std::exchange(current_task->has_user, true))
     return;

@@ -34,6 +34,7 @@ struct task_record
   label sender = nullptr; ///< the actor that asked for it or started it
   std::string client;     ///< the user, or else the address; empty: it serves no client
   bool has_user = false;
+  bool expects_data = false; ///< see expect_data()
   std::uint64_t request = 0; ///< see current_request()
   std::int64_t step_ns = 0;  ///< when its last step began
   noted_wait noted;          ///< until its next step
@@ -43,6 +44,9 @@ struct task_record
 
 /// The task whose step this thread is running.
 inline constinit thread_local task_record* current_task = nullptr;
+
+/// The current task is no stream or long poll, so a long wait for the network means that its connection has stalled.
+void expect_data();
 
 class task_list {
 public:

@@ -26,6 +26,7 @@ from steady import STEADY_ACTIVE
 from vip_rig import Rig, VipCluster
 
 DAEMON, CLI, LIBRARY = map(os.path.abspath, sys.argv[1:4])
+OCTETS = {"Content-Type": "application/octet-stream"}
 
 
 def name_of(node):
@@ -177,6 +178,11 @@ def test_stalled_transfer(place):
                        f"Content-Type: application/octet-stream\r\nContent-Length: {1 << 28}\r\n\r\n".encode() + bytes(4 << 20))
         with repeating(lambda: upload.sendall(bytes(1 << 20)), pause=8):  # before the server gives up
             console_leads_to(place, follower, stalled, rf"\d+ of {1 << 28} bytes from {USER}")
+    reader = active.client()
+    reader.call("POST", "files/whole.bin", bytes(24 << 20), OCTETS)
+    with client_context().wrap_socket(socket.create_connection((active.address, active.api_port))) as download:
+        download.sendall(f"GET /api/v3/files/whole.bin HTTP/1.1\r\nHost: x\r\nAuthorization: {BASIC}\r\n\r\n".encode())
+        chain_to(follower, f"api on {name_of(active)}: GET files/.* waits for its client")
 
 
 def test_suspended_actor(place):
@@ -198,6 +204,9 @@ def test_flooding_user(place):
     floods = [lambda one=one: one.request("GET", "/api/v3/profiles/global") for one in clients]
     with repeating(*floods, pause=0), repeating(putter(active), pause=0.2):
         console_leads_to(place, follower, rf"api on {name_of(active)}: importer sends \d+ requests/s", "UNDER WAY importer")
+    strangers = [follower.client(authorization="Bearer invalid") for _ in range(8)]
+    with repeating(*(lambda one=one: one.request("GET", "/api/v3/profiles") for one in strangers), pause=0):
+        chain_to(active, rf"api on {name_of(follower)}: 127\.\S+ sends \d+ requests/s")
 
 
 def test_waiting_cluster_command(place):
