@@ -21,7 +21,9 @@ void consensus_impl::describe_state(runtime::actor_state& out) const {
     out.waits_for({"the release of the virtual IP", "vip"});
   if (vacating_ > 0)
     out.waits_for({"clients to leave the virtual IP"});
-  if (state.leader.is_nil())
+  if (state.leader.is_nil() && issued_ > durable_)
+    out.waits_for({"an election, which needs a sync", "log_writer"});
+  else if (state.leader.is_nil())
     out.waits_for({"an election, which needs a majority", "links"});
   else if (follows_silence())
     out.waits_for({"a heartbeat", "consensus", to_string(state.leader)});
@@ -36,6 +38,8 @@ void consensus_impl::describe_state(runtime::actor_state& out) const {
     out.waits_for({"a sync of the log", "log_writer"}, runtime::actor_state::routine);
   if (!followers_first)
     describe_followers(out);
+  if (!admin_.empty())
+    out.waits_for({"the other members to accept a new leader or membership"}, runtime::actor_state::routine);
 }
 
 void consensus_impl::describe_followers(runtime::actor_state& out) const {
@@ -46,13 +50,20 @@ void consensus_impl::describe_followers(runtime::actor_state& out) const {
   });
   for (const auto& peer : followers) {
     const auto id = to_string(peer.id);
+    const auto stalled = progress_.stalled_for(peer.id, now());
+    if (peer.match.value == 0 &&
+        peer.state != raft::progress_state::snapshot) { // a new leader knows nothing of its log
+      out.add("follower " + id, "has acknowledged nothing in this term");
+      out.waits_for({"the first acknowledgement of this term", "consensus", id}, stalled);
+      continue;
+    }
     out.add("follower " + id, "synced {}, {} behind, latency {} ms, heard {} ms ago{}", peer.match.value,
             peer.behind, runtime::in_ms(peer.latency), runtime::in_ms(now() - peer.last_heard),
             peer.state == raft::progress_state::snapshot ? ", receives a snapshot" : "");
     if (peer.behind > 0)
       out.waits_for(
           {"the acknowledgement", "consensus", id, fmt::format("of entry {}", peer.match.value + 1)},
-          progress_.stalled_for(peer.id, now()));
+          stalled);
   }
 }
 

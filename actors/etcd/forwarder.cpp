@@ -119,8 +119,12 @@ runtime::task forwarder::send_batches(call_lane lane) {
         queue_.fail_unknown(batch);
       }
       batch.clear();
-      if (!sent)
-        co_await shared_.role.changes.changed(role_seen, runtime::clock::now() + 25ms);
+      if (sent)
+        continue;
+      const runtime::waiting_for waiting("a response other than a refusal",
+                                         shared_.role.has_leader() ? "etcd" : "consensus",
+                                         shared_.role.active_id());
+      co_await shared_.role.changes.changed(role_seen, runtime::clock::now() + 25ms);
     }
   }
 }

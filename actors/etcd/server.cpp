@@ -146,6 +146,8 @@ boost::asio::awaitable<status> server::run_as_system(pb::Request request) {
 }
 
 void server::describe_state(runtime::actor_state& out) const {
+  if (!shared_.role.has_leader())
+    out.waits_for({"an active member", "consensus"}, runtime::actor_state::routine);
   const auto& used = *shared_.budgets;
   out.add("role", "{}", serving::name_of(shared_.parts.node.role()));
   out.add("keys", "revision {}, compacted {}, {} of {} bytes", head_.revision, head_.compacted,

@@ -50,7 +50,7 @@ void log_writer_impl::describe_state(runtime::actor_state& out) const {
                    nullptr,
                    {},
                    fmt::format("which took {} ms for syncing the log", runtime::in_ms(last_sync_))},
-                  last_sync_);
+                  last_sync_ < 50ms ? std::optional(last_sync_) : std::nullopt);
   if (base_running_)
     out.waits_for({"a worker thread that writes a snapshot"}, runtime::actor_state::routine);
 }

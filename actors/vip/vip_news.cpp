@@ -147,7 +147,7 @@ void vip_impl::describe_state(runtime::actor_state& out) const {
   else if (!change.empty())
     out.waits_for({"the address script", nullptr, {}, fmt::format("{} to {} {}", now.script, change, now.cidr)});
   if (!now.trouble.empty())
-    out.waits_for({"this to end:", nullptr, {}, now.trouble});
+    out.waits_for({"a fault to clear:", nullptr, {}, now.trouble});
 }
 
 } // namespace holdfast::vip

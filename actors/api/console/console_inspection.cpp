@@ -43,9 +43,11 @@ void console_session::send_chains(const console_command& command) {
     if (reports.actors.empty())
       silent.push_back(member.name);
   }
+  auto chains = protocol::explain_waits(waiting_);
+  if (!relays_others_) // it has not asked them
+    std::erase_if(chains, [this](const auto& one) { return one.steps.front().member != out_.self.id; });
   msg::json_object line;
-  json::field_writer{line.writer()}("Id", command.id, "Unreported", silent, "Chains",
-                                    protocol::explain_waits(waiting_));
+  json::field_writer{line.writer()}("Id", command.id, "Unreported", silent, "Chains", chains);
   out_.send("waits", line.take());
   waiting_.clear();
 }

@@ -62,7 +62,8 @@ awaitable<command_result> command_runner::run(const command& what) {
         response = pause->refusal;
         break;
       }
-      const runtime::waiting_for waiting("this to end:", nullptr, {}, pause->refusal.messages.front());
+      const runtime::waiting_for waiting("an obstacle to clear:", nullptr, {},
+                                         pause->refusal.messages.front());
       co_await runtime::sleep_for(20ms);
     } else if (auto* change = std::get_if<step::commit>(&next)) {
       response = co_await commit(std::move(*change), result, conflicts);

@@ -24,7 +24,7 @@ std::string obstacle_of(const actor_report& actor) {
                        actor.queued);
   if (!actor.step.empty() && actor.step_ms >= notable_wait_ms)
     return fmt::format("has been {} for {}", actor.step, duration_text(actor.step_ms));
-  if (actor.queued > 0 && std::min(actor.step_ms, actor.state_age_ms) >= 10 * notable_wait_ms)
+  if (actor.queued > 0 && std::min(actor.step_ms, actor.state_age_ms) >= 3 * notable_wait_ms)
     return fmt::format("has handled no message for {}, with {} queued", duration_text(actor.step_ms),
                        actor.queued);
   return {};
@@ -33,9 +33,14 @@ std::string obstacle_of(const actor_report& actor) {
 class chain_builder {
 public:
   explicit chain_builder(const cluster_reports& cluster) : cluster_(cluster) {
-    for (const auto& [id, member] : cluster)
+    for (const auto& [id, member] : cluster) {
       for (const auto& actor : member.actors)
         add_chains({&id, &actor});
+      if (member.actors.empty()) {
+        found_.push_back({{"this report", 1, -1}});
+        add_absence(id, "api");
+      }
+    }
   }
 
   /// A start is dropped if a longer chain passes through it. Of the starts in a cycle, one remains.
@@ -118,6 +123,44 @@ private:
     return nullptr;
   }
 
+  void add_absence(const std::string& id, const std::string& actor) {
+    const actor_report absent{actor};
+    const auto member = cluster_.find(id);
+    if (member == cluster_.end() || !member->second.actors.empty())
+      return add_step({&id, &absent}, &id,
+                      member == cluster_.end() ? "is not on a known member"
+                                               : "is not enabled on this member");
+    const bool linked = std::ranges::any_of(cluster_, [&](const auto& other) {
+      const auto* peer = find(other.first, "peer:" + member->second.name);
+      return peer != nullptr && peer->status == "running";
+    });
+    add_step({&id, &absent}, &member->second,
+             linked
+                 ? "did not report, but is connected: it is overloaded or frozen, or runs an earlier release"
+                 : "did not report: the member is unreachable or runs an earlier release");
+  }
+
+  /// Follows the task that does the work. If that is unknown or waits for an unnamed event, the actor's own wait says
+  /// more, and so does its longest blocked task. False if there is none of these.
+  bool follow_inside(place at, const wait_report& wait) {
+    const auto& tasks = at.actor->tasks;
+    auto task = std::ranges::find_if(tasks, [&](const task_report& one) {
+      return wait.request != 0 ? one.request == wait.request : one.name == wait.task;
+    });
+    if (task == tasks.end() || !task->blocked) {
+      if (!at.actor->waits.empty()) {
+        follow(at, "", at.actor->waits.front());
+        return true;
+      }
+      if (wait.task.empty() && !tasks.empty() && tasks.front().blocked &&
+          tasks.front().wait.for_ms >= notable_wait_ms)
+        task = tasks.begin();
+    }
+    if (task != tasks.end())
+      follow(at, title_of(*task, *at.actor) + " ", task->wait);
+    return task != tasks.end();
+  }
+
   void follow(place at, const std::string& subject, const wait_report& wait) {
     if (std::ranges::count(found_.back().visited, &wait) > 0 || found_.back().visited.size() >= most_steps)
       return;
@@ -126,21 +169,13 @@ private:
       return;
     const auto* member = wait.member.empty() ? at.member : &wait.member;
     const auto* next = find(*member, wait.actor);
-    if (next == nullptr) {
-      const actor_report absent{wait.actor};
-      return add_step({member, &absent}, &wait.actor,
-                      "did not report: the member is unreachable or runs an earlier release");
-    }
+    if (next == nullptr)
+      return add_absence(*member, wait.actor);
     if (const auto obstacle = obstacle_of(*next); !obstacle.empty())
       return add_step({member, next}, next, obstacle);
-    for (const auto& task : next->tasks)
-      // The actor knows more than a task that waits for an unnamed event.
-      if ((task.blocked || next->waits.empty()) &&
-          (wait.request != 0 ? task.request == wait.request : task.name == wait.task))
-        return follow({member, next}, title_of(task, *next) + " ", task.wait);
-    if (!next->waits.empty())
-      follow({member, next}, "", next->waits.front());
-    else if (!next->step.empty())
+    if (follow_inside({member, next}, wait))
+      return;
+    if (!next->step.empty())
       add_step({member, next}, next, "is " + next->step);
     else if (next->queued_ms >= notable_wait_ms)
       add_step({member, next}, next,

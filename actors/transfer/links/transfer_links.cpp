@@ -258,7 +258,6 @@ awaitable<std::vector<std::string>> transfer_links::majority_of(std::vector<msg:
                                                                 bool own) {
   std::ranges::sort(ids);
   ids.erase(std::ranges::unique(ids).begin(), ids.end());
-  const runtime::waiting_for waiting("a majority of the members to hold the content");
   counted known;
   while (!facts_.closed) {
     if (known.doubts != doubts_ || steady::now() - known.since > counted_for) {
@@ -284,6 +283,7 @@ awaitable<std::vector<std::string>> transfer_links::majority_of(std::vector<msg:
     if (now >= until)
       break;
     ask_for_rest(ids, known, now);
+    const runtime::waiting_for waiting("a copy of the content", "transfer", awaited_voter(holders, *facts_.setup));
     co_await news_.changed(news_.version(), std::min(until, now + ask_interval));
   }
   co_return std::vector<std::string>{};

@@ -191,7 +191,6 @@ std::vector<msg::upload_copies> upload_book::copies() const {
 awaitable<msg::file_refusal> upload_book::let_others_follow(upload_ptr one, std::uint64_t reach) {
   if (facts_.setup->alone || reach < offered_from)
     co_return msg::file_refusal{};
-  const runtime::waiting_for waiting("a majority of the members to copy the upload");
   for (;;) {
     const auto now = steady::now();
     auto why = end_of(*one);
@@ -207,6 +206,7 @@ awaitable<msg::file_refusal> upload_book::let_others_follow(upload_ptr one, std:
       co_return msg::file_refusal{msg::outcome::unavailable,
                                   "No majority of the members accepts this content: " +
                                       std::to_string(one->arrived) + " bytes arrived here"};
+    const runtime::waiting_for waiting("a copy of the upload", "transfer", awaited_voter({}, *facts_.setup));
     co_await one->busy.changed(one->busy.version(), now + offer_interval);
   }
 }

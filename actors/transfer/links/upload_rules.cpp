@@ -138,4 +138,12 @@ bool upload_window::is_hopeless(const msg::files_setup& setup, std::uint64_t arr
   return last == nullptr ? arrived > 0 : last->bytes < arrived;
 }
 
+std::string awaited_voter(const std::vector<std::string>& holders, const msg::files_setup& setup) {
+  std::string out;
+  for (const auto& one : setup.members)
+    if (one.votes && one.raft_id != setup.self && std::ranges::count(holders, one.raft_id) == 0 && (out.empty() || one.linked))
+      out = one.raft_id;
+  return out;
+}
+
 } // namespace holdfast::transfer

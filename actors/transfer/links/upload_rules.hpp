@@ -15,6 +15,9 @@ namespace holdfast::transfer {
 /// a majority.
 [[nodiscard]] bool is_majority(const std::vector<std::string>& holders, const msg::files_setup& setup);
 
+/// For inspections: the raft ID of another voter that is not among `holders`, if possible a connected one. Empty: none.
+[[nodiscard]] std::string awaited_voter(const std::vector<std::string>& holders, const msg::files_setup& setup);
+
 /// The member that receives an upload is ahead of the copy that completes the majority by no more than that copy took in
 /// a quarter of a second, 192 KiB at least and 64 MiB at most. So the wait after the last byte is short on fast links.
 /// Copies that are half as fast as that one or faster stay within 64 MiB too: an upload can go on at any of them.

@@ -143,6 +143,16 @@ def test_slow_follower_disk(place):
     chain_to(active, f"consensus on {leader}: waits for the acknowledgement", f"consensus on {name_of(other)}: did not report")
 
 
+def test_slow_disks_under_an_upload(place):
+    _, active, *followers = formed(place)
+    for node in followers:
+        delay_syncs(node, 1500)
+    client = active.client()
+    with repeating(lambda: client.request("POST", "/api/v3/files/new.bin", os.urandom(3 << 20), OCTETS)):
+        chain_to(active, f"api on {name_of(active)}: POST files/", f"transfer on {name_of(active)}: .*waits for a copy",
+                 f"transfer on (?!{name_of(active)}).*waits for the disk of the file root")
+
+
 def test_slow_disks_of_a_pair(place):
     active = with_disk_control(place.node("a", extra=options(extra=["--drp-id", "first"])))
     standby = with_disk_control(place.node("b", extra=options(active, ["--drp-id", "second"])))
@@ -226,4 +236,4 @@ def test_waiting_cluster_command(place):
 if __name__ == "__main__":
     need_program("tmux")
     run_apart([test_slow_follower_disk, test_slow_disks_of_a_pair, test_stalled_transfer, test_suspended_actor, test_flooding_user,
-               test_waiting_cluster_command, test_hung_address_script], DAEMON, chosen=sys.argv[4:])
+               test_slow_disks_under_an_upload, test_waiting_cluster_command, test_hung_address_script], DAEMON, chosen=sys.argv[4:])

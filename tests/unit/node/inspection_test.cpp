@@ -37,6 +37,23 @@ TEST_CASE("a chain follows a request to the task that serves it, and contains th
   CHECK(chains[0].steps.back().text == "remove from user waits for files");
 }
 
+TEST_CASE("a task that waits for an unnamed event is explained by the actor's blocked one") {
+  auto reader = blocked_task("read", {"an event", 500}, 7);
+  reader.blocked = false;
+  const auto chains =
+      chains_of({running_actor("api", {}, {blocked_task("GET", {"a response", 500, "transfer", "", "", 7})}),
+                 running_actor("transfer", {}, {blocked_task("upload", {"the disk", 600}), reader})});
+  REQUIRE(chains.size() == 1);
+  CHECK(chains[0].steps.back().text == "upload from user waits for the disk");
+}
+
+TEST_CASE("a member without a report is a cause, and differs from one without the actor") {
+  cluster_reports cluster{{"1", {"one", {running_actor("peer:two")}}}, {"2", {"two"}}};
+  CHECK(explain_waits(cluster).at(0).steps.back().text.starts_with("did not report, but is connected"));
+  cluster["2"].actors = {running_actor("etcd", {{"a response", -1, "etcd", "1"}})};
+  CHECK(explain_waits(cluster).at(0).steps.back().text == "is not enabled on this member");
+}
+
 TEST_CASE("short, routine and open-ended waits start no chain") {
   auto poll = blocked_task("GET", {"an event", 60'000});
   poll.blocked = false;

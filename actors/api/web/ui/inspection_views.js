@@ -112,7 +112,6 @@ export const waits = {
   draw(state) {
     const found = state.lines?.[0];
     const none = !model.hello.MayControl ? 'Only superusers can see waits.' : found ? 'Nothing has been waiting for 100 ms or more.' : 'Loading…';
-    return [problem(state.refusal), problem(found?.Unreported.length > 0 && `No report from ${found.Unreported.join(', ')}.`),
-      found?.Chains.length ? found.Chains.map(chain) : section('Waits', null, empty(none))];
+    return [problem(state.refusal), found?.Chains.length ? found.Chains.map(chain) : section('Waits', null, empty(none))];
   },
 };

@@ -67,9 +67,6 @@ screen below_waits(const scene& now, const row* chosen, int) {
   for (const auto& one : wait_list(now).rows)
     if (chosen == nullptr || one.key == chosen->key)
       append(out, chain_lines(now, one));
-  if (const auto* relay = now.seen.find(now.seen.hello().text("Node")); relay != nullptr && relay->waits)
-    for (const auto& name : relay->waits->list("Unreported"))
-      out.emplace_back(" " + name.text("") + " did not report to " + relay->name, tone::warning);
   return out;
 }
 
