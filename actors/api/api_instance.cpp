@@ -125,7 +125,7 @@ void api_instance::open(const boost::asio::any_io_executor& loop) {
   events_.open(loop);
   if (parts_.ring)
     publish_log_lines(*parts_.ring, events_, loop);
-  runtime::spawn(loop, "bootstrap", keep_house());
+  runtime::spawn(loop, "built-in objects and default password", keep_house());
 }
 
 awaitable<void> api_instance::handle(std::shared_ptr<net::http_exchange> exchange) {

@@ -101,7 +101,7 @@ void cluster::poke() {
     return;
   }
   following_ = true;
-  runtime::spawn(config_.executor, "cluster.follow", follow());
+  runtime::spawn(config_.executor, "reconcile settings", follow());
 }
 
 awaitable<void> cluster::follow() {

@@ -195,8 +195,10 @@ runtime::task server::serve_keep_alive(const rpc_ptr& call, const account& who) 
     }
     for (const auto& renewal : renewals)
       co_await send_result(*call, renewal);
-    if (renewals.empty() && !call->input_is_over())
+    if (renewals.empty() && !call->input_is_over()) {
+      runtime::note_wait("the next renewal");
       co_await call->changed(seen, runtime::clock::time_point::max());
+    }
   }
 }
 

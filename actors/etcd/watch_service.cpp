@@ -45,6 +45,7 @@ public:
         send_progress(now);
       if (worked && now - turn_began < stream_turn)
         continue;
+      runtime::note_wait(worked ? "its next turn" : "a change of its keys");
       if (worked)
         co_await yield();
       else

@@ -49,7 +49,7 @@ void root_rotation::poke() {
   if (std::exchange(following_, true))
     return;
   auto work = [self = shared_from_this()]() -> awaitable<void> { co_await self->follow(); };
-  runtime::spawn(config_.executor, "root_rotation.poke", std::move(work));
+  runtime::spawn(config_.executor, "check for a due rotation", std::move(work));
 }
 
 awaitable<void> root_rotation::follow() {

@@ -181,7 +181,7 @@ void transfer::on_frame(const std::string& member, const msg::frame_ptr& frame) 
       co_await self->parts_->uploads.leave(offer.upload);
       self->parts_->pull.follow(member, offer);
     };
-    runtime::spawn(config_.executor, "transfer.on_frame", std::move(follow));
+    runtime::spawn(config_.executor, "accept an offered upload", std::move(follow));
   } else if (const auto* wrong = std::get_if<frames::doubt>(&*read)) {
     look_at_doubted(wrong->id);
   } else if (const auto* order = std::get_if<frames::unpack>(&*read)) {
@@ -199,7 +199,7 @@ void transfer::look_at_doubted(const msg::blob_id& id) {
     const std::vector<msg::blob_id> ids{id};
     co_await self->parts_->care.verify(ids);
   };
-  runtime::spawn(config_.executor, "transfer.look_at_doubted", std::move(look));
+  runtime::spawn(config_.executor, "verify reported content", std::move(look));
 }
 
 awaitable<msg::landing_result> transfer::receive(msg::upload_wish_ptr wish) {

@@ -45,7 +45,7 @@ void transfer::poke() {
     return;
   looking_ = true;
   auto work = [self = shared_from_this()]() -> awaitable<void> { co_await self->look_until_quiet(); };
-  runtime::spawn(config_.executor, "transfer_look.poke", std::move(work));
+  runtime::spawn(config_.executor, "reconcile files", std::move(work));
 }
 
 awaitable<void> transfer::look_until_quiet() {
@@ -255,7 +255,7 @@ void transfer::draw_soon() {
     }
     self->drawing_ = false;
   };
-  runtime::spawn(config_.executor, "transfer_look.draw_soon", std::move(work));
+  runtime::spawn(config_.executor, "update the file tree", std::move(work));
 }
 
 awaitable<void> transfer::draw() {
@@ -277,7 +277,7 @@ awaitable<void> transfer::draw() {
         const std::string everything;
         co_await self->adopt(everything, steady::time_point::max());
       };
-      runtime::spawn(config_.executor, "transfer_look.draw", std::move(take_in));
+      runtime::spawn(config_.executor, "adopt existing files", std::move(take_in));
     }
   }
 }
@@ -292,7 +292,7 @@ void transfer::care_soon() {
     co_await self->care();
     self->caring_ = false;
   };
-  runtime::spawn(config_.executor, "transfer_look.care_soon", std::move(work));
+  runtime::spawn(config_.executor, "clean up and scrub", std::move(work));
 }
 
 awaitable<void> transfer::care() {
@@ -305,7 +305,7 @@ awaitable<void> transfer::care() {
                     path = edited.size() == 1 ? *edited.begin() : std::string()]() -> awaitable<void> {
         co_await self->adopt(path, steady::now());
       };
-      runtime::spawn(config_.executor, "transfer_look.care", std::move(again));
+      runtime::spawn(config_.executor, "adopt edited files", std::move(again));
     }
   } catch (const std::exception& failed) {
     runtime::rethrow_cancellation(failed);

@@ -369,6 +369,7 @@ awaitable<void> object_stream::wait() {
     co_return;
   feed_->news.expires_after(object_beat_interval);
   boost::system::error_code woken;
+  runtime::note_wait("a change of its objects");
   co_await feed_->news.async_wait(boost::asio::redirect_error(boost::asio::use_awaitable, woken));
 }
 
@@ -383,7 +384,7 @@ awaitable<void> object_stream::run(const std::string& own_id) {
   };
   const auto following = ctx_.first_loop().changes.subscribe(on_change, on_end); // before the view: no gap
   const auto executor = co_await boost::asio::this_coro::executor;
-  runtime::spawn(executor, "object_stream.hear_client", hear_client(socket_, feed_));
+  runtime::spawn(executor, "object_stream.read", hear_client(socket_, feed_));
   bool open = co_await begin(own_id);
   while (open) {
     const bool silent = feed_->waiting.empty();

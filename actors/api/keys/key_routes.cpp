@@ -256,6 +256,7 @@ key_response get_keys(request_context& ctx) {
     view.reset();
     // A log that is replayed announces no changes.
     const auto until = page.lagging ? std::min(deadline, runtime::clock::now() + lag_poll) : deadline;
+    runtime::note_wait("a change of its keys");
     co_await woken->changed(seen, until);
   }
   throw api_error(unavailable("GET", "The API is restarting; try again"));

@@ -52,6 +52,7 @@ asio::awaitable<void> sleep(std::shared_ptr<bell> alarm, std::chrono::steady_clo
     co_return;
   boost::system::error_code woken;
   alarm->timer.expires_at(until);
+  runtime::note_wait("a change of its objects");
   co_await alarm->timer.async_wait(asio::redirect_error(asio::use_awaitable, woken));
 }
 

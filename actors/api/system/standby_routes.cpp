@@ -163,6 +163,7 @@ awaitable<void> watch_stream(request_context& ctx, system_services& with, net::w
   while (!ended) {
     look.expires_after(stream_look);
     boost::system::error_code woken;
+    runtime::note_wait("the end of the stream");
     co_await look.async_wait(boost::asio::redirect_error(boost::asio::use_awaitable, woken));
     const auto now = runtime::clock::now();
     const bool due = now >= next_check || ctx.first_loop().held();

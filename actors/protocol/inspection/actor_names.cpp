@@ -15,6 +15,11 @@ std::string with_member_names(std::string_view text, const member_list& members)
            at = out.find(*id, at + member.name.size()))
         out.replace(at, id->size(), member.name);
   }
+  // Bidirectional controls in a user's text would reverse what follows it in a browser.
+  for (const auto* control : {"\xE2\x80\xAA", "\xE2\x80\xAB", "\xE2\x80\xAD", "\xE2\x80\xAE", "\xE2\x81\xA6",
+                              "\xE2\x81\xA7", "\xE2\x81\xA8"})
+    for (auto at = out.find(control); at != std::string::npos; at = out.find(control, at))
+      out.replace(at, 3, "?");
   if (out.size() <= longest)
     return out;
   auto end = longest;

@@ -85,6 +85,7 @@ awaitable<bool> log_stream::pause() {
       wait_for_turn();
     news_.expires_at(takes_turns ? std::min(beat, rests_until_) : beat);
     boost::system::error_code woken;
+    runtime::note_wait("new log entries");
     co_await news_.async_wait(boost::asio::redirect_error(boost::asio::use_awaitable, woken));
     woken_ = false;
   }

@@ -100,7 +100,7 @@ void stream_list::wake() {
   if (!needed || state_->looking || stream_clock::now() - state_->looked < streams_look_interval)
     return;
   state_->looking = true;
-  begin("look of the streams", [this] { return look(); });
+  begin("check the streams", [this] { return look(); });
 }
 
 /// Renews what the store says: how far this node has applied its log, and who is registered.

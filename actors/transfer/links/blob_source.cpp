@@ -128,7 +128,7 @@ awaitable<msg::file_piece> sources::read(std::shared_ptr<open_blob> from, std::u
   auto got = co_await worker_.run(from->lane(), std::move(get));
   if (!got) {
     auto look = [care = &care_, id = from->what.id]() -> awaitable<void> { co_await care->doubt(id); };
-    begin("doubt", std::move(look));
+    begin("verify suspect content", std::move(look));
     out.why = {msg::outcome::unavailable, "This content cannot be read here: " + got.failure().what};
     co_return out;
   }

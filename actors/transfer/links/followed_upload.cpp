@@ -72,7 +72,7 @@ void puller::follow(const std::string& member, const frames::offer& offer) {
       follow(one->next->first, one->next->second);
     poke_();
   };
-  begin("follow", std::move(work));
+  begin("copy an upload", std::move(work));
 }
 
 awaitable<void> puller::leave(std::string upload) {

@@ -37,7 +37,7 @@ std::size_t link_pace::took(const std::string& member, std::uint64_t bytes) {
   way.used = steady::now();
   if (!std::exchange(watching_, true)) {
     auto work = [this]() -> awaitable<void> { co_await watch(); };
-    begin("pace", std::move(work));
+    begin("measure a link", std::move(work));
   }
   return way.window.room();
 }

@@ -180,7 +180,7 @@ void puller::begin_copy(const pull_order& order) {
     news_.set(true);
     begin_due(steady::now());
   };
-  begin("pull", std::move(work));
+  begin("copy a file", std::move(work));
 }
 
 void puller::take(const std::string& member, const files_frame& frame) {

@@ -108,7 +108,7 @@ void transfer_links::promise(const std::string& member, const msg::blob_id& id) 
       co_await worker_.run(work_lane::bulk, std::move(sync));
     answer(member, question);
   };
-  begin("promise", std::move(work));
+  begin("confirm held content", std::move(work));
 }
 
 /// The store pins what it says it has, under the lock that sweeping asks.
@@ -129,7 +129,7 @@ void transfer_links::answer(const std::string& member, const frames::who& questi
     if (!held.empty())
       send(frames::held{std::move(held)}, member);
   };
-  begin("answer", std::move(work));
+  begin("report held content", std::move(work));
 }
 
 /// What is not on the disk any more is fetched again.

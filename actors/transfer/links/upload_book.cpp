@@ -315,7 +315,7 @@ void upload_book::take(const std::string& member, const files_frame& frame) {
       };
       co_await worker_.run(work_lane::bulk, std::move(work));
     };
-    begin("drop", std::move(drop));
+    begin("delete an upload", std::move(drop));
   }
 }
 

@@ -183,7 +183,7 @@ def draws_the_actors_and_explains_a_wait(cluster, browser):
     browser.sees("tick\trotation\t1", "[aria-label=Mailbox]")
     browser.check_legible("an inspection")
     passive.client().call("POST", "system/actors/rotation/resume")
-    browser.use("Filter of the next trace", "poke")
+    browser.use("Filter of the next trace", "due")
     browser.use("Trace")
     browser.sees("for consensus", "[aria-label=Messages]")
     expect("tick" not in browser.text("[aria-label=Messages]"), "the trace is not filtered")

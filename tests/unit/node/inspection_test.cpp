@@ -82,6 +82,7 @@ TEST_CASE("many victims of one cause do not hide another") {
 TEST_CASE("IDs become names unless two members share one, and long texts end between characters") {
   const member_list members{{"id1", "id1-host", "raft1"}, {"id2", "twin"}, {"id3", "twin"}};
   CHECK(with_member_names("id1, id2, id1", members) == "id1-host, id2, id1-host");
+  CHECK(with_member_names("x\xE2\x80\xAEy", {}) == "x?y");
   CHECK(with_member_names(std::string(199, 'x') + "\xC3\xA4x", {}) == std::string(199, 'x') + "...");
 }
 

@@ -124,7 +124,7 @@ text_line message_line(const line& message) {
   if (task.empty())
     return out.add(padded(message.text("Word"), 14)).add(times).add(from);
   // The times come last, because a narrow screen cuts the line.
-  out.add(task).add(from);
+  out.add(task).add(message.text("From") == message.text("Actor") ? "" : from);
   if (!message.text("Awaited").empty())
     out.add(
         fmt::format("  after {} for {}", as_micros(message.number("AwaitedUs")), message.text("Awaited")));
