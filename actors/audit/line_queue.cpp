@@ -53,4 +53,20 @@ std::optional<queued_line> line_queue::pop(steady_time now, wall_time time) {
   return out;
 }
 
+void line_queue::put_back(queued_line line) {
+  bytes_ += line.text.size();
+  lines_.push_front(std::move(line));
+}
+
+void line_queue::drop_all() {
+  if (lines_.empty())
+    return;
+  first_drop_ = unreported_ == 0 ? lines_.front().time : std::min(first_drop_, lines_.front().time);
+  last_drop_ = std::max(last_drop_, lines_.back().time);
+  dropped_ += lines_.size();
+  unreported_ += lines_.size();
+  lines_.clear();
+  bytes_ = 0;
+}
+
 } // namespace holdfast::audit

@@ -36,6 +36,10 @@ public:
   bool push(const entry& from, const change& what, steady_time now, wall_time time);
   /// A report of dropped lines if one is due, or else the next line. The first report follows a second after the first drop.
   [[nodiscard]] std::optional<queued_line> pop(steady_time now, wall_time time);
+  /// Returns a line that the log has refused.
+  void put_back(queued_line line);
+  /// Counts all queued lines as dropped.
+  void drop_all();
   /// Makes the report due, because the daemon exits.
   void report_now() { report_at_ = {}; }
   [[nodiscard]] bool idle() const { return lines_.empty() && unreported_ == 0; }

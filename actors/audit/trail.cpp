@@ -22,6 +22,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
+constexpr std::size_t most_lines_at_once = 64; ///< of one entry, which may be a large content pack
+
 /// How many categories, from the first, standard error has room for. The others wait here, because the log's own buffer
 /// drops lines whatever their importance.
 std::size_t writable_categories() {
@@ -34,7 +36,9 @@ std::size_t writable_categories() {
     return category_names.size();
   const std::uint64_t left = disk.f_bavail * disk.f_frsize;
   const auto reserve = std::min<std::uint64_t>(disk.f_blocks * disk.f_frsize / 10, std::uint64_t{1} << 30);
-  return left >= reserve ? category_names.size() : left >= reserve / 2 ? 1 : 0;
+  if (left >= reserve)
+    return category_names.size();
+  return left >= reserve / 4 * 3 ? static_cast<std::size_t>(category::failures) : left >= reserve / 2 ? 1 : 0;
 }
 
 /// It is also a sink of the logger, to see the daemon's events and the flush at its exit.
@@ -52,11 +56,19 @@ public:
   void add(const entry& what) {
     const auto now = steady_time::clock::now();
     const auto time = wall_time::clock::now();
+    std::size_t written = 0;
     for (const auto& one : what.changes) {
       if (one.group == category::writes && !all_writes)
         continue;
-      const std::lock_guard lock(guard_);
-      if (queues_.at(static_cast<std::size_t>(one.group)).push(what, one, now, time))
+      // Like any other log line, these are written before the caller responds, so that SIGKILL cannot lose them.
+      const auto at = static_cast<std::size_t>(one.group);
+      const bool at_once =
+          one.group < category::failures && written++ < most_lines_at_once && at < writable_categories();
+      std::unique_lock lock(guard_);
+      const bool wakes = queues_.at(at).push(what, one, now, time);
+      if (at_once)
+        write_next(at, lock);
+      if ((wakes || at_once) && !queues_.at(at).idle())
         changed_.notify_all();
     }
   }
@@ -71,16 +83,12 @@ public:
     for (;;) {
       const auto writable = writable_categories();
       std::unique_lock lock(guard_);
-      writing_ = false;
-      std::optional<queued_line> line;
-      std::size_t next = 0;
-      while (!line && next < writable)
-        line = queues_.at(next++).pop(steady_time::clock::now(), wall_time::clock::now());
-      if (line) {
-        writing_ = true;
-        lock.unlock();
-        emit(*line, next == 1);
-      } else if (idle()) {
+      bool wrote = false;
+      for (std::size_t at = 0; at < writable && !wrote; ++at)
+        wrote = write_next(at, lock);
+      if (wrote)
+        continue;
+      if (idle()) {
         changed_.notify_all();
         changed_.wait(lock);
       } else {
@@ -92,26 +100,30 @@ public:
   const bool all_writes;
 
 private:
-  [[nodiscard]] bool idle() const { return !writing_ && std::ranges::all_of(queues_, &line_queue::idle); }
+  [[nodiscard]] bool idle() const { return writing_ == 0 && std::ranges::all_of(queues_, &line_queue::idle); }
 
-  void emit(const queued_line& line, bool rare) const {
-    const spdlog::details::log_msg message(line.time, {}, "holdfastd",
-                                           line.reports_drops ? spdlog::level::warn : spdlog::level::info,
-                                           line.text);
-    if (rare ||
-        line.reports_drops) // the further sinks keep only the latest lines, which frequent ones would displace
+  /// False if that category has no line, or the log's own buffer is full. Releases `lock` while it writes.
+  bool write_next(std::size_t at, std::unique_lock<std::mutex>& lock) {
+    auto line = queues_.at(at).pop(steady_time::clock::now(), wall_time::clock::now());
+    if (!line)
+      return false;
+    ++writing_;
+    lock.unlock();
+    const spdlog::details::log_msg message(line->time, {}, "holdfastd",
+                                           line->reports_drops ? spdlog::level::warn : spdlog::level::info,
+                                           line->text);
+    const auto lost_before = lost_lines_();
+    sinks_.front()->log(message);
+    const bool taken = lost_lines_() == lost_before;
+    // The further sinks keep only the latest lines, which frequent ones would displace.
+    if (taken && (at == 0 || line->reports_drops))
       std::for_each(sinks_.begin() + 1, sinks_.end(),
                     [&message](const auto& output) { output->log(message); });
-    // The log's own buffer is still full for a moment after a stalled reader has resumed.
-    for (;;) {
-      const auto before = lost_lines_();
-      sinks_.front()->log(message);
-      if (lost_lines_() == before)
-        return;
-      do
-        std::this_thread::sleep_for(100ms);
-      while (writable_categories() == 0);
-    }
+    lock.lock();
+    --writing_;
+    if (!taken)
+      queues_.at(at).put_back(std::move(*line));
+    return taken;
   }
 
   void sink_it_(const spdlog::details::log_msg& line) override {
@@ -122,6 +134,11 @@ private:
     std::unique_lock lock(guard_);
     std::ranges::for_each(queues_, &line_queue::report_now);
     changed_.wait_for(lock, 250ms, [this] { return idle(); });
+    for (std::size_t at = 0; at < queues_.size(); ++at) { // the reports may use the disk's reserve
+      queues_.at(at).drop_all();
+      queues_.at(at).report_now();
+      write_next(at, lock);
+    }
   }
 
   const std::vector<spdlog::sink_ptr> sinks_;
@@ -129,7 +146,7 @@ private:
   std::mutex guard_; ///< of what follows; never held during I/O
   std::condition_variable changed_;
   std::array<line_queue, category_names.size()> queues_;
-  bool writing_ = false;
+  std::size_t writing_ = 0; ///< lines that have left their queue
 };
 
 /// Its thread owns it, and never ends.

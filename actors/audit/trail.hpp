@@ -1,4 +1,4 @@
-// The audit trail of this process. Callers only queue lines, and a thread passes them to the log at every log level.
+// The audit trail of this process. Its lines reach the log at every log level. A thread writes those that have to wait.
 // Any thread.
 #pragma once
 

@@ -2,6 +2,9 @@
 
     audit.py DAEMON [TEST...]
 """
+import concurrent.futures
+import contextlib
+import http.client
 import json
 import os
 import pathlib
@@ -162,6 +165,27 @@ def test_interrupted_write(place):
     wait_for(lambda: api.request("GET", "/api/v3/users/eve")[0] == 200, 10, "the user")
 
 
+def test_killed(place):
+    node, created = place.node(extra=QUIET).start(), []
+
+    def create(client, prefix):
+        with contextlib.suppress(OSError, http.client.HTTPException):
+            for number in range(500):
+                created.append("users/" + client.call("POST", "users", {"Name": f"{prefix}-{number}"})["Name"])
+                if len(created) >= 300:
+                    node.process.kill()
+
+    threads = pathlib.Path(f"/proc/{node.process.pid}/task")
+    for thread in threads.iterdir():  # a line that is left to the audit thread is now likely to be late
+        os.sched_setaffinity(int(thread.name), {min(os.sched_getaffinity(0))})
+        if (thread / "comm").read_text() == "audit\n":
+            os.sched_setscheduler(int(thread.name), os.SCHED_IDLE, os.sched_param(0))
+    with concurrent.futures.ThreadPoolExecutor(16) as pool:
+        list(pool.map(lambda number: create(node.client(), f"u{number}"), range(16)))
+    node.wait_end(10)
+    equal(set(created) - {row.get("object") for row in lines(node, outcome="done")}, set())
+
+
 def test_pair(place):
     first, second = pair(place, extra=QUIET)
     logged(first, action="create", object=f"standbys/{own_id(second)}")
@@ -212,13 +236,18 @@ def test_full_disk(place):
         wait_for(lambda: len(lines(node, category="writes")) > 100, 10, "the lines that fit")
         api.call("POST", "users", {"Name": "eve"})
         logged(node, object="users/eve")
+        client_of(node, "eve")
+        logged(node, action="issue")
         disk = os.statvfs(folder)
         expect(disk.f_bavail > disk.f_blocks // 20, f"{disk}")
         (folder / "filler").unlink()
         wait_for(lambda: len(lines(node, category="writes")) == 900, 10, "the lines that waited")
-        node.kill()
+        (folder / "filler").write_bytes(bytes(os.statvfs(folder).f_bavail * disk.f_frsize - (80 << 10)))
+        api.call("POST", "kv", {"Changes": [{"Key": f"last/{number}", "Value": ""} for number in range(7)]})
+        equal(node.terminate(), 0)
+        equal([row["lines"] for row in lines(node, "audit_lines_dropped")], ["7"])
 
 
 if __name__ == "__main__":
     run_apart((test_event_names, test_accounts, test_cluster, test_interrupted_write, test_pair, test_floods, test_stalled_reader,
-               test_full_disk), sys.argv[1], chosen=sys.argv[2:])
+               test_killed, test_full_disk), sys.argv[1], chosen=sys.argv[2:])
