@@ -1,6 +1,7 @@
 #include "actors/audit/rules.hpp"
 
 #include "util/http_status.hpp"
+#include "util/json_text.hpp"
 #include "util/log_line.hpp"
 #include "util/log_names.hpp"
 #include "util/logged_fields.hpp"
@@ -78,6 +79,25 @@ constexpr auto audited_events = std::to_array<audited_event>({
     {"api_certificate_renewed", "update", "certificates/node"},
 });
 
+std::string changed_fields(std::string_view before, std::string_view after) {
+  constexpr std::size_t largest = std::size_t{64} << 10; // this runs on the event loop
+  rapidjson::Document old_object;
+  rapidjson::Document new_object;
+  if (std::max(before.size(), after.size()) > largest || !msg::parse_object(before, old_object) ||
+      !msg::parse_object(after, new_object))
+    return {};
+  const auto text_of = [](const rapidjson::Value& object, const char* name) {
+    const auto* field = json::member(object, name);
+    const auto text = field == nullptr ? std::string() : json::compact(*field);
+    return is_one_of(text, {"null", "[]", "{}", "\"\""}) ? std::string() : text;
+  };
+  std::string out;
+  for (const auto* name : {"Roles", "Secret", "Claims", "Users", "Members"})
+    if (text_of(old_object, name) != text_of(new_object, name))
+      out.append(out.empty() ? "" : ",").append(name);
+  return out;
+}
+
 /// Escapes make it at most four times as long.
 std::string bounded(std::string_view text) {
   constexpr std::size_t longest = 256;
@@ -104,6 +124,23 @@ std::vector<change> changes_of(const msg::transaction& tx, bool all) {
   return out;
 }
 
+bool is_account_kind(std::string_view kind) {
+  return is_one_of(kind, {"users", "roles", "tenants"});
+}
+
+void name_fields(std::vector<change>& changes, const msg::transaction& tx, const msg::object_view& before) {
+  auto line = changes.begin(); // they are in the order of the mutations
+  for (const auto& one : tx.mutations) {
+    if (!one.json || !is_account_kind(one.prefix))
+      continue;
+    line = std::ranges::find(line, changes.end(), one.prefix + '/' + one.key, &change::object);
+    if (line == changes.end())
+      return;
+    const auto stored = before.get(one.prefix, one.key);
+    line->fields = changed_fields(stored ? std::string_view(stored->json) : "{}", *one.json);
+  }
+}
+
 entry entry_of_request(std::string_view method, std::string_view path, unsigned status, bool authenticated) {
   const bool reads = method == "GET";
   const bool failed = http_status::is_error(status);
@@ -112,16 +149,17 @@ entry entry_of_request(std::string_view method, std::string_view path, unsigned 
   const bool joins = is_one_of(path, {"system/consensus/redeem", "system/consensus/members"});
   if ((!authenticated && !joins) || method == "HEAD" || is_routine(path))
     return {};
-  const bool token =
-      reads && ((is_one_of(kind, {"users", "machines"}) && path.ends_with("/token") &&
-                 std::ranges::count(path, '/') == 2) ||
-                path.starts_with("system/signurl/") || path == "system/consensus/introduction");
+  const bool token = reads && ((is_one_of(kind, {"users", "machines"}) && path.ends_with("/token") &&
+                                std::ranges::count(path, '/') == 2) ||
+                               path.starts_with("system/signurl/") ||
+                               is_one_of(path, {"system/consensus/introduction", "system/cert", "static/cert",
+                                                "system/param-secret"}));
   const bool command = !reads && is_one_of(kind, {"system", "static"});
   if (!token && !command && (reads || (!failed && path != "etcd/import")))
     return {};
   const bool open = !reads && is_outcome_unknown(path, status, command);
   auto group = category::writes;
-  if (command && (!failed || (open && authenticated)))
+  if ((command && !failed) || (open && authenticated && (command || is_account_kind(kind))))
     group = category::security;
   else if (token && kind != "machines")
     group = failed ? category::failures : category::tokens;
@@ -174,6 +212,7 @@ std::string line_of(const entry& from, const change& what) {
   if (from.index != 0)
     line.with("index", from.index);
   add("request", from.request);
+  add("fields", what.fields);
   add("object_name", msg::node_names_in(what.object));
   return line.str();
 }

@@ -1,6 +1,7 @@
 // What the audit trail records of transactions, requests and the daemon's own events: names, and never values. Pure.
 #pragma once
 
+#include "store/object_view.hpp"
 #include "store/transaction.hpp"
 
 #include <array>
@@ -19,6 +20,7 @@ struct change {
   category group = category::writes;
   std::string_view action; ///< a literal
   std::string object{};    ///< KIND/NAME; empty if only the request names it
+  std::string fields{};    ///< the names of those that change, for accounts
 };
 
 /// One line for each of `changes`. Empty fields are left out.
@@ -34,6 +36,10 @@ struct entry {
 
 /// Leaves out derived records such as indexes, and category::writes unless `all`.
 [[nodiscard]] std::vector<change> changes_of(const msg::transaction& tx, bool all);
+/// Sets `fields` in the changes of `tx`.
+void name_fields(std::vector<change>& changes, const msg::transaction& tx, const msg::object_view& before);
+/// Whether objects of this kind grant permissions.
+[[nodiscard]] bool is_account_kind(std::string_view kind);
 /// For a request that no transaction describes: a command, a token or a failure. `path` is below /api/v3/.
 /// Sets only `changes`, which may be empty, `result` and `status`.
 [[nodiscard]] entry entry_of_request(std::string_view method, std::string_view path, unsigned status,

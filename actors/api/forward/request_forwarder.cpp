@@ -261,7 +261,7 @@ awaitable<void> request_forwarder::answer_somewhere(std::shared_ptr<net::http_ex
     if (last.what == attempt::outcome::answered)
       co_return;
     if (last.what == attempt::outcome::unknown) {
-      co_await audit_lost_request(auth_, head);
+      co_await audit_lost_request(auth_, head, kept->kept());
       auto lost = outcome_lost(head, last.reason);
       co_await kept->behind().respond(std::move(lost));
       co_return;

@@ -3,6 +3,7 @@
 #include "actors/api/http/client_address.hpp"
 #include "actors/api/http/router.hpp"
 #include "actors/audit/trail.hpp"
+#include "util/json_text.hpp"
 
 namespace holdfast::api {
 
@@ -21,7 +22,7 @@ void add_origin(audit::entry& into, const net::http_head& head) {
   into.request = head.method_name + ' ' + std::string(audited_path(head));
   char separator = '?';
   for (const auto* name : {"ttl", "force"})
-    if (const auto value = head.query_value(name))
+    if (const auto value = head.query_value(name); value && !value->empty())
       into.request.append(1, std::exchange(separator, '&')).append(name).append("=").append(*value);
 }
 
@@ -48,6 +49,7 @@ request_audit::~request_audit() {
     return;
   if (who)
     line.principal = who->name();
+  line.changes.front().object = object;
   add_origin(line, head);
   audit::record(line);
 }
@@ -57,11 +59,17 @@ boost::asio::awaitable<msg::write_result> audited_write(store_client& store, msg
   auto changes = audit::changes_of(*tx, request != nullptr && audit::records_writes());
   if (changes.empty())
     return store.write(std::move(tx));
+  if (const auto view = store.at_once(msg::consistency::local))
+    audit::name_fields(changes, *tx, *view);
   return write_and_record(store, std::move(tx), request, std::move(changes));
 }
 
-boost::asio::awaitable<void> audit_lost_request(authenticator& auth, const net::http_head& head) {
+boost::asio::awaitable<void> audit_lost_request(authenticator& auth, const net::http_head& head,
+                                                std::string_view body) {
   request_audit lost(head);
+  const std::string path(audited_path(head));
+  if (rapidjson::Document created; audit::is_account_kind(path) && msg::parse_object(body, created))
+    lost.object = path + '/' + msg::text_at(created, "Name");
   lost.status = http_status::gateway_timeout;
   lost.forwarded = true;
   try {

@@ -17,6 +17,7 @@ struct request_audit {
 
   const net::http_head& head;
   identity_ptr who;
+  std::string object;     ///< if the path does not name it
   unsigned status = 0;    ///< 0: nothing is recorded
   bool recorded = false;  ///< by a transaction
   bool forwarded = false; ///< another member has judged the credential
@@ -27,6 +28,7 @@ boost::asio::awaitable<msg::write_result> audited_write(store_client& store, msg
                                                         request_audit* request);
 
 /// For a forwarded write without a response: the active member may have died between the commit and its own line.
-boost::asio::awaitable<void> audit_lost_request(authenticator& auth, const net::http_head& head);
+boost::asio::awaitable<void> audit_lost_request(authenticator& auth, const net::http_head& head,
+                                                std::string_view body);
 
 } // namespace holdfast::api

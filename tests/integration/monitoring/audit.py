@@ -83,6 +83,11 @@ def test_accounts(place):
     logged(node, principal=USER, action="issue", request="GET users/eve/token?ttl=1y")
     equal(eve.request("POST", "/api/v3/roles", {"Name": "mine"})[0], 403)
     logged(node, "not-done", principal="eve", status="403", request="POST roles")
+    api.call("PATCH", "users/eve", [{"op": "replace", "path": "/Roles", "value": ["superuser"]}])
+    logged(node, object="users/eve", fields="Roles")
+    equal([row.get("fields") for row in lines(node, request="PATCH users/eve")], [None, "Roles"])
+    api.call("GET", "system/cert")
+    logged(node, action="issue", request="GET system/cert")
     api.request("DELETE", f"/api/v3/system/consensus/joinTokens/hfjoin1.{SECRET}?token={SECRET}")
     logged(node, "not-done", request="DELETE system/consensus/joinTokens/...")
     node.process.send_signal(signal.SIGHUP)
@@ -145,7 +150,7 @@ def test_cluster(place):
     wait_for(lambda: any(b"in-doubt" in path.read_bytes() for path in active.wal.iterdir() if path.is_file()), 10, "the log entry")
     active.kill()
     equal(api.connection.getresponse().status, 504)
-    wait_for(lambda: lines(passive, outcome="unknown", principal=USER, request="POST users")
+    wait_for(lambda: lines(passive, outcome="unknown", principal=USER, object="users/in-doubt")
              or lines(active, outcome="unknown", object="users/in-doubt"), 10, "the line")  # the latter if it stepped down first
 
 
