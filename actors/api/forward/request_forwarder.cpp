@@ -210,7 +210,8 @@ awaitable<void> request_forwarder::answer_here(std::shared_ptr<net::http_exchang
     }
     if (!refusal || refusal->status != http_status::forbidden || clock::now() > deadline)
       break;
-    if (!vouched)
+    // Root's CLI only tries the default password, which the active member would log as a failed login.
+    if (!vouched && head.header("x-holdfast-owner-digest").empty())
       vouched = co_await vouched_for(exchange, view);
     if (!vouched)
       break;
