@@ -19,6 +19,8 @@ TEST_CASE("a table shows a secret only when asked") {
   CHECK(output_for("users list -HF text", "users", users) == "bob\ts3\n");
   CHECK(output_for("users list -HF table -J Secret,Meta.Token", "users", users) == "s3 | t4\n");
   CHECK(output_for("users list -HF summary -J Meta", "users", users) == "Token=(hidden)\n");
+  CHECK(output_for("profiles params p -HF table", "profiles/p/params",
+                   R"({"api-token":"t","ipmi/password":"p"})") == "(hidden) | (hidden)\n");
   CHECK(output_for("users token bob -HF table", "users/bob/token", R"({"Token":"t4"})") == "t4\n");
   CHECK(output_for("leases list -HF table", "leases", R"([{"Addr":"a","Token":"mac"}])") == "a | mac\n");
   CHECK(output_for("system certs get --show-key -HF table", "system/cert", R"({"Cert":"c","Key":"k"})") ==

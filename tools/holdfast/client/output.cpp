@@ -4,6 +4,7 @@
 #include "tools/holdfast/client/yaml_writer.hpp"
 #include "tools/holdfast/output/summary.hpp"
 #include "util/unicode.hpp"
+#include "util/values.hpp"
 
 #include <fmt/format.h>
 #include <rapidjson/prettywriter.h>
@@ -92,8 +93,9 @@ grid make_grid(const value& v, const output_options& options) {
 
 /// The Token of a lease or reservation is a MAC address, and a Key is private only next to a certificate.
 bool is_secret_field(const value& object, const std::string& name) {
-  return name.ends_with("Secret") || name == "Password" || name == "PasswordHash" ||
-         (name == "Token" && !object.HasMember("Addr")) ||
+  const auto lower = util::to_lower(name); // params have names such as ipmi/password
+  return lower.ends_with("secret") || lower.ends_with("password") || lower.ends_with("password-hash") ||
+         name == "PasswordHash" || (lower.ends_with("token") && !object.HasMember("Addr")) ||
          (name == "Key" && (object.HasMember("Cert") || object.HasMember("Data")));
 }
 
