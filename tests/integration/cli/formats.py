@@ -211,6 +211,17 @@ def test_root_is_not_logged_as_denied(place, binary):
     expect(status == 403 and node.log_text().count("access_denied") == 2, f"{status}: {node.log_tail()}")
 
 
+def test_root_on_a_passive_member(place, binary):
+    cluster = Cluster(place).form()
+    active = cluster.active()
+    passive = next(node for node in cluster.nodes if node is not active)
+    active.client().call("PUT", f"users/{USER}/password", {"Password": "forgotten"})
+    wait_for(lambda: passive.client().request("GET", "/api/v3/info")[0] == 403, 10, "the new password")
+    before = [node.log_text().count("access_denied") for node in cluster.nodes]
+    Shell(place, binary, passive).run("profiles list", RS_BASE_ROOT=str(passive.root))
+    expect([node.log_text().count("access_denied") for node in cluster.nodes] == before, "root's command was logged")
+
+
 if __name__ == "__main__":
-    run_apart([test_every_command, test_names_in_a_pair, test_root_is_not_logged_as_denied], sys.argv[1], os.path.abspath(sys.argv[2]),
-              chosen=sys.argv[3:])
+    run_apart([test_every_command, test_names_in_a_pair, test_root_is_not_logged_as_denied, test_root_on_a_passive_member],
+              sys.argv[1], os.path.abspath(sys.argv[2]), chosen=sys.argv[3:])

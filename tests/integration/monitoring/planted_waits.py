@@ -214,6 +214,12 @@ def test_flooding_user(place):
     floods = [lambda one=one: one.request("GET", "/api/v3/profiles/global") for one in clients]
     with repeating(*floods, pause=0), repeating(putter(active), pause=0.2):
         console_leads_to(place, follower, rf"api on {name_of(active)}: importer sends \d+ requests/s", "UNDER WAY importer")
+        with Terminal(place.path, [CLI, "console", "actors"], RS_ENDPOINT=url_of(active)) as terminal:
+            terminal.shows(lambda screen: re.search(r"^>server-1 +api ", screen, re.M) and "3/3 up" in screen)
+            terminal.press(*["m"] * int(name_of(active)[-1]), "t")
+            terminal.shows("from importer")
+            terminal.press("/", "!importer put", "Enter")
+            terminal.shows(lambda screen: f"PUT kv/{{key*}}  from {USER}" in screen and "from importer" not in screen)
     strangers = [follower.client(authorization="Bearer invalid") for _ in range(8)]
     with repeating(*(lambda one=one: one.request("GET", "/api/v3/profiles") for one in strangers), pause=0):
         chain_to(active, rf"api on {name_of(follower)}: 127\.\S+ sends \d+ requests/s")
