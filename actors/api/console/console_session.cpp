@@ -162,8 +162,15 @@ awaitable<std::string> console_session::carry_out(const console_command& command
   if (command.what == verb::watch) {
     if (with_.ring && !(watch_ && watch_->wants("log"))) // earlier lines are those of GET logs
       log_place_ = with_.ring->newest();
+    // A new watch repeats the findings that stand. The place stays, or the client would miss those that have just ended.
+    if (meant && command.wants("finding") && findings_place_ != 0) {
+      msg::health_query standing;
+      standing.findings_after = 0;
+      if (const auto news = co_await with_.system.node.health(standing))
+        for (const auto& line : protocol::event_lines(*news))
+          out_.send(line.kind, line.json);
+    }
     watch_ = meant ? std::optional(command) : std::nullopt;
-    findings_place_ = 0;
     sample_due_ = steady::now();
     const auto number = ++watches_;
     changed_.wake();

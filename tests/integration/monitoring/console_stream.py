@@ -123,6 +123,22 @@ def test_rights(cluster):
     expect(silent.receive(DEADLINE) is None, "who does not log in is sent away")
 
 
+def test_a_new_watch_misses_no_end(cluster):
+    _, passive, _ = roles(cluster)
+    finding = "actor-suspended", name_of(cluster, passive)
+    with Stream(passive) as steady, Stream(passive) as changing:
+        passive.client().call("POST", "system/actors/rotation/suspend")
+        for stream in (steady, changing):
+            stream.do(Do="watch", Kinds=["finding"])
+            stream.finding(*finding)
+        changing.do(Do="watch", Kinds=["node"])
+        passive.client().call("POST", "system/actors/rotation/resume")
+        steady.no_finding(*finding)
+        repeated = changing.do(Do="watch", Kinds=["finding"])
+        expect(any(line.get("Rule") == "default-password" for line in repeated), "the findings that stand were not repeated")
+        changing.no_finding(*finding)
+
+
 def test_controls(cluster):
     active, passive, other = roles(cluster)
     target = name_of(cluster, other)
@@ -362,5 +378,5 @@ def test_members_die(cluster):
 if __name__ == "__main__":
     with Workplace(sys.argv[1]) as place:
         run_tests((test_one_socket_shows_all, test_rights, test_controls, test_bytes_that_are_no_text, test_marks, test_trace_of_an_actor,
-                   test_no_secret_is_told, test_members_die, test_clients_that_do_not_read), Cluster(place, extra=STEADY).form(),
-                  chosen=sys.argv[2:])
+                   test_a_new_watch_misses_no_end, test_no_secret_is_told, test_members_die, test_clients_that_do_not_read),
+                  Cluster(place, extra=STEADY).form(), chosen=sys.argv[2:])
