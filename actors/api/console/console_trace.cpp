@@ -109,12 +109,14 @@ awaitable<void> console_session::trace_actor(console_command command, runtime::c
       if (shown >= allowed || congested)
         continue;
       ++shown;
+      const auto sender = protocol::with_member_names(from, members_);
       out_.send("message",
                 msg::json_object()
                     .number("Id", command.id)
                     .text("Actor", command.actor)
                     .text("Word", runtime::word_text(message.word))
-                    .text("From", protocol::with_member_names(from, members_))
+                    .text("From", with_.directory->find(runtime::label_text(message.sender)) ? sender : "")
+                    .text("Sender", sender)
                     .raw("AtUs", wall.us(message.began_ns))
                     .raw("WaitedUs", std::to_string(message.waited_ns < 0 ? -1 : message.waited_ns / 1000))
                     .raw("TookUs", std::to_string(message.took_ns / 1000))

@@ -97,12 +97,12 @@ def test_a_filter_finds_one_request_among_many(cluster, cli):
         admin.call("POST", "params", {"Name": "rare"})
         for _ in range(200):
             admin.call("GET", "profiles/global")
-        stream.until(lambda: stream.of_kind("message", Word="task", Task="POST params", From=USER, Awaited="replay"), "the request")
+        stream.until(lambda: stream.of_kind("message", Task="POST params", From="", Sender=USER, Awaited="replay"), "the request")
         stream.until(lambda: stream.of_kind("message", Actor="replay", Word="write", From="api"), "its message")
         expect(all("POST" in line["Task"] for line in stream.of_kind("message", Actor="api")), "the filter let others pass")
         stream.do(Actor="api", Filter="fast path", **only)
         wait_for(lambda: [admin.call("GET", "profiles/global") for _ in range(20)] and stream.do(Do="stop", Of=99) is not None
-                 and stream.of_kind("message", Awaited="the fast path", From=USER), 20, "requests on the fast path")
+                 and stream.of_kind("message", Awaited="the fast path", Sender=USER), 20, "requests on the fast path")
     contains(printed(cli, active, "trace", "rotation", "--filter", "consensus", "--for", "1s"), "for consensus")
 
 

@@ -43,7 +43,7 @@ const messages = (state, member, name) => section('Messages',
   table('Messages', [
     {title: 'Time', cell: one => `${clock(one.AtUs / 1000)}.${String(Math.floor(one.AtUs / 1000) % 1000).padStart(3, '0')}`},
     {title: 'Type', cell: one => one.Task || one.Word},
-    {title: 'From', cell: one => one.From || NONE},
+    {title: 'From', cell: one => one.Sender || one.From || NONE},
     {title: 'After', cell: one => (one.Awaited ? `${micros(one.AwaitedUs)} for ${one.Awaited}` : NONE)},
     {title: 'Waited', number: true, cell: one => (one.WaitedUs >= 0 ? micros(one.WaitedUs) : NONE)},
     {title: 'Took', number: true, cell: one => micros(one.TookUs)},

@@ -118,13 +118,14 @@ text_line message_line(const line& message) {
                           ? "-"
                           : as_micros(message.number("WaitedUs"));
   const auto& task = message.text("Task");
-  const auto from = message.text("From").empty() ? "" : "  from " + message.text("From");
+  const auto& sender = message.text(message.find("Sender") != nullptr ? "Sender" : "From");
+  const auto from = sender.empty() ? "" : "  from " + sender;
   const auto times = fmt::format("  waited {:>6}  took {:>6}", waited, as_micros(message.number("TookUs")));
   text_line out{fmt::format(" {}.{:03}  ", as_time(at_ms), at_ms % 1000), tone::faint};
   if (task.empty())
     return out.add(padded(message.text("Word"), 14)).add(times).add(from);
   // The times come last, because a narrow screen cuts the line.
-  out.add(task).add(message.text("From") == message.text("Actor") ? "" : from);
+  out.add(task).add(sender == message.text("Actor") ? "" : from);
   if (!message.text("Awaited").empty())
     out.add(
         fmt::format("  after {} for {}", as_micros(message.number("AwaitedUs")), message.text("Awaited")));
