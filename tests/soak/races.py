@@ -30,7 +30,7 @@ def runs(sanitized, plain):
     scripts = {"request_loops": [], "one_object": [], "events": [], "cluster": [], "kill_actors": [], "peer_links": [], "console_stream": [],
                "monitoring": [], "files_spread": [], "sealed": [], "costly": [], "catch_up": [], "rotation": ["--rotations", "2"],
                "standby_sync": [cli], "standby_cluster": [cli], "removal": [cli], "vip_faults": ["--random", "2"],
-               "isolation": [cli], "every_actor": ["active", "passive"],
+               "inspection": [cli], "audit": [], "isolation": [cli], "every_actor": ["active", "passive"],
                "deltas": [cli], "rendering": [cli], "boot_isos": [cli], "boot_http": [], "etcdctl": [],
                "keys": [cli, plain / "tools/chaos/clock_shift.so", "many_watchers", "watches"]}
     return {"runtime": [sanitized / "tests/unit/runtime/unit_runtime"], "tasks": [sanitized / "tests/unit/runtime/unit_tasks"],
