@@ -1,5 +1,6 @@
 #include "etcd/codec.hpp"
 
+#include "json_request.hpp"
 #include "util/json_text.hpp"
 #include "util/work_meter.hpp"
 
@@ -38,7 +39,7 @@ std::optional<message_span> find_grpc_message(std::string_view body, bool comple
   return std::nullopt;
 }
 
-/// Only finds the end of the object; protobuf checks its content.
+/// Only finds the end of the object; decode() checks its content.
 std::optional<message_span> find_json_message(std::string_view body) {
   const auto begin = body.find_first_not_of(" \t\r\n");
   if (begin == std::string_view::npos)
@@ -58,27 +59,6 @@ std::optional<message_span> find_json_message(std::string_view body) {
   throw status(code::invalid_argument, "the request body is not a complete JSON object");
 }
 
-void decode_json(std::string_view bytes, google::protobuf::Message& into) {
-  msg::work_meter::spend(bytes.size() * json_units_per_byte);
-  google::protobuf::util::JsonParseOptions options;
-  const google::protobuf::StringPiece text(bytes.data(), bytes.size());
-  auto parsed = google::protobuf::util::JsonStringToMessage(text, &into, options);
-  // etcd ignores unknown fields. That option also ignores a misspelt enumerator, which would change a compare.
-  if (parsed.message().as_string().ends_with("Cannot find field.")) {
-    options.ignore_unknown_fields = true;
-    parsed = google::protobuf::util::JsonStringToMessage(text, &into, options);
-  }
-  if (parsed.ok())
-    return;
-  // Later lines quote the request, and so may the first for a login.
-  const auto reason = parsed.message().as_string();
-  const bool has_secret = into.GetDescriptor()->FindFieldByName("password") != nullptr;
-  throw status(
-      code::invalid_argument,
-      "the JSON of the request is not valid" +
-          (has_secret ? "" : ": " + reason.substr(0, std::min<std::size_t>(reason.find('\n'), 200))));
-}
-
 } // namespace
 
 std::optional<message_span> find_message(std::string_view body, bool complete, encoding how,
@@ -92,7 +72,7 @@ std::optional<message_span> find_message(std::string_view body, bool complete, e
 
 void decode(std::string_view bytes, encoding how, google::protobuf::Message& into) {
   if (how == encoding::json)
-    return decode_json(bytes, into);
+    return read_json_request(bytes, into);
   msg::work_meter::spend(bytes.size()); // two bytes may be a message that is allocated
   if (!into.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
     throw status(code::internal, "the request is not a valid protobuf message, or is nested too deeply");
