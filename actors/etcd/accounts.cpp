@@ -1,6 +1,7 @@
 #include "actors/etcd/accounts.hpp"
 
 #include "etcd/status.hpp"
+#include "objects/access/etcd_names.hpp"
 #include "objects/access/token_issuer.hpp"
 #include "util/limit_values.hpp"
 #include "util/wall_clock.hpp"
@@ -33,11 +34,12 @@ account_ptr account_of_token(const msg::object_view& view, const std::string& to
   return std::make_shared<const account>(*who, claims->expires_s * 1000);
 }
 
-account_ptr account_of_name(const msg::object_view& view, const std::string& name) {
+account_ptr account_of_name(const msg::object_view& view, const std::string& given) {
+  const auto name = api::user_of_etcd_name(given);
   const auto user = api::read_user(view, name);
   if (!user)
     throw status(code::permission_denied, "the client certificate or --etcd-local-user names the user \"" +
-                                              name.substr(0, 100) +
+                                              name.substr(0, 400) +
                                               "\", who does not exist: see holdfast users create --help");
   return std::make_shared<const account>(
       std::make_shared<const api::user_identity>(view, *user, api::restriction{}), never_expires);
@@ -82,14 +84,13 @@ boost::asio::awaitable<std::string> account_cache::issue_token(const etcd_parts&
                                                                std::string peer) {
   // The token refers to the user's secret from before the check, so a password that changes meanwhile revokes it.
   const auto& view = state->keys.view();
-  const auto user = api::read_user(view, request.name());
-  if (request.name().find(':') != std::string::npos)
-    throw status(errors::authentication_failed);
+  const auto name = api::user_of_etcd_name(request.name());
+  const auto user = api::read_user(view, name);
   // Requests that have timed out stay in the mailbox of a suspended actor, so they count until they are destroyed.
   if (std::cmp_greater(pending_logins_.use_count(), msg::limit_of::waiting_work_in_all))
     throw status(errors::overloaded);
   const auto counted = std::make_shared<std::pair<msg::login_request, std::shared_ptr<void>>>(
-      msg::login_request{request.name(), request.password(), std::move(peer)}, pending_logins_);
+      msg::login_request{name, request.password(), std::move(peer)}, pending_logins_);
   const msg::login_request_ptr login(counted, &counted->first);
   const auto asked = co_await parts.ask.ask(parts.logins, login_patience, msg::login_atom::value, login);
   const auto result = asked.value.value_or(msg::login_result{
