@@ -3,7 +3,9 @@
 #include "etcd/leases.hpp"
 #include "etcd/limits.hpp"
 #include "etcd/status.hpp"
+#include "etcd/timeline.hpp"
 #include "etcd/validate.hpp"
+#include "util/wall_clock.hpp"
 
 namespace holdfast::etcd {
 
@@ -12,7 +14,23 @@ namespace {
 /// Leaves room for every later revision.
 constexpr std::int64_t highest_imported_revision = std::int64_t{1} << 62U;
 
-void begin_import(keyspace& keys, std::int64_t id) {
+/// False until the maintenance has removed all history, whose positions would lie in the future.
+bool lower_revision(head_record& head, std::int64_t random) {
+  if (head.bytes != 0) {
+    head.compacted = ++head.revision;
+    retain_from(head, head.revision);
+    return false;
+  }
+  // As if a new keyspace were restored. The new cluster ID ends all watches, and the revision is one that no client has seen.
+  const store_marks marks{.line = head.line};
+  ++head.line.restore;
+  head.revision = 1;
+  head.swept = {};
+  take_over(head, marks, static_cast<std::uint64_t>(random), msg::wall_ms() * 1000);
+  return true;
+}
+
+void begin_import(keyspace& keys, std::int64_t id, bool lower) {
   auto& head = keys.head;
   if (head.importing != import_state::none)
     throw status(code::failed_precondition,
@@ -24,6 +42,8 @@ void begin_import(keyspace& keys, std::int64_t id) {
         "the etcd keyspace has " + std::to_string(head.keys) + " keys and " + std::to_string(head.leases) +
             " leases, and an import needs an empty one: stop its clients, delete the keys and revoke "
             "the leases");
+  if (lower && head.revision >= first_rounded_revision && !lower_revision(head, id))
+    return;
   head.importing = import_state::running;
   head.import_id = id;
   head.import_start = head.revision + 1;
@@ -83,7 +103,7 @@ void run_import_step(keyspace& keys, const pb::ImportRequest& step) {
   const bool finished = head.import_id == step.id() && head.importing == import_state::none;
   if (what == pb::ImportRequest::BEGIN) {
     if (!running && !finished)
-      begin_import(keys, step.id());
+      begin_import(keys, step.id(), step.revision() == begin_at_lower_revision);
   } else if (finished) {
     if (what != pb::ImportRequest::FINISH)
       throw status(code::failed_precondition, "this import has finished, and its keys are in use");

@@ -10,6 +10,12 @@
 
 namespace holdfast::etcd {
 
+/// Lua's cjson rounds revisions from here on.
+inline constexpr std::int64_t first_rounded_revision = 100'000'000'000'000;
+/// As the revision of BEGIN, it first moves the keyspace below that. While history remains, the step succeeds without
+/// beginning, and must be repeated.
+inline constexpr std::int64_t begin_at_lower_revision = -1;
+
 /// Throws status: failed_precondition if the keyspace is in the wrong state for the step.
 void run_import_step(keyspace& keys, const pb::ImportRequest& step);
 
