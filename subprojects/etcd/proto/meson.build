@@ -2,7 +2,7 @@ protobuf_dep = dependency('protobuf', include_type: 'system')
 protoc = find_program('protoc')
 generated_sources = []
 generated_headers = []
-foreach name : ['etcd_rpc', 'etcd_internal']
+foreach name : ['etcd_rpc', 'etcd_internal', 'etcd_auth']
   generated = custom_target(name, input: name + '.proto', output: [name + '.pb.cc', name + '.pb.h'],
     depend_files: 'etcd_rpc.proto', command: [protoc, '--proto_path=@CURRENT_SOURCE_DIR@', '--cpp_out=@OUTDIR@', '@INPUT@'])
   generated_sources += generated[0]

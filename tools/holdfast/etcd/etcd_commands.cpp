@@ -11,6 +11,8 @@ namespace {
 struct etcd_import_arguments {
   etcd_source_options source;
   std::string password_file;
+  bool accounts_only = false;
+  bool renumber = false;
 };
 
 etcd_source_options with_source_password(const etcd_import_arguments& given, const person& who) {
@@ -49,10 +51,19 @@ void add_etcd_import_command(CLI::App& group, context& c) {
                    "that user's password; - is standard input; default: prompt")
       ->type_name("FILE")
       ->needs(user);
+  auto* only = verb->add_flag("--accounts-only", given->accounts_only,
+                              "copy nothing; print the commands that recreate users and roles");
+  verb->add_flag("--renumber", given->renumber, "give the keys revisions below 10^14, in the same order")
+      ->excludes(only);
   verb->callback([given, &c] {
     check_format(c.config.output.format);
     c.config.read_locally = false; // a stale copy cannot show that the keyspace is empty
-    const auto result = import_etcd(c.server(), with_source_password(*given, c.config.person), c.warnings());
+    const auto options = with_source_password(*given, c.config.person);
+    if (given->accounts_only) {
+      etcd_source from{options, [] {}};
+      return c.print(parse_json(json::encode(report_etcd_accounts(c.server(), from)), "the result"));
+    }
+    const auto result = import_etcd(c.server(), options, given->renumber, c.warnings());
     c.print(parse_json(json::encode(result), "the result"));
   });
 }

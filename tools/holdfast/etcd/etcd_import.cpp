@@ -1,6 +1,7 @@
 #include "tools/holdfast/etcd/etcd_import.hpp"
 
 #include "crypto/random.hpp"
+#include "etcd/import.hpp"
 #include "etcd/limits.hpp"
 #include "etcd/timeline.hpp"
 #include "etcd_internal.pb.h"
@@ -14,6 +15,7 @@
 
 #include <algorithm>
 #include <csignal>
+#include <map>
 #include <unordered_map>
 
 namespace holdfast::cli {
@@ -69,11 +71,14 @@ public:
   etcd_importer(session& server, etcd_source_options source, const warning_sink& warn)
       : server_{server}, warn_{warn}, source_{std::move(source), [this] { keep_alive(); }} {}
 
-  etcd_import_result run() {
+  etcd_import_result run(bool renumber) {
     head_ = source_.head();
     check_target();
     try {
-      send_step(step_of(pb::ImportRequest::BEGIN));
+      if (renumber)
+        begin_renumbered();
+      else
+        send_step(step_of(pb::ImportRequest::BEGIN));
       copying_ = true;
       copy();
       copying_ = false;
@@ -82,6 +87,12 @@ public:
     }
     finish();
     warn_of_changes();
+    try {
+      if (auto found = report_etcd_accounts(server_, source_); !found.users.empty() || !found.roles.empty())
+        result_.accounts = std::move(found);
+    } catch (const failure& error) {
+      warn_(fmt::format("the keys were imported, but no users or roles: {}", error.what()));
+    }
     return result_;
   }
 
@@ -115,9 +126,35 @@ private:
            });
   }
 
+  /// Revisions up to the keyspace's own stay. The later ones follow it without gaps.
+  void begin_renumbered() {
+    new_revisions_[head_.revision] = 0;
+    source_.for_each_key(head_.revision, [this](const pb::KeyValue& pair) {
+      new_revisions_.insert({{pair.create_revision(), 0}, {pair.mod_revision(), 0}});
+    });
+    auto first = step_of(pb::ImportRequest::BEGIN);
+    first.set_revision(etcd::begin_at_lower_revision);
+    auto target = send_step(first);
+    for (; !flag(target, "Importing"); target = send_step(first))
+      server_.pause(step_retry_pause);
+    auto last = whole(target, "Revision");
+    if (last >= etcd::first_rounded_revision)
+      throw failure{
+          "the active member cannot lower revisions: upgrade all members to Holdfast 0.5.0 or later"};
+    for (auto& [before, after] : new_revisions_)
+      after = before <= last ? before : ++last;
+  }
+
+  [[nodiscard]] std::int64_t new_revision(std::int64_t revision) const {
+    return new_revisions_.empty() ? revision : new_revisions_.at(revision);
+  }
+
   void copy() {
     source_.for_each_key(head_.revision, [this](pb::KeyValue& pair) { add_key(pair); });
-    for (const auto lease : source_.leases())
+    const auto leases = source_.leases();
+    if (!leases)
+      warn_("leases without keys are left out, because the source does not list them for this login");
+    for (const auto lease : leases.value_or(std::vector<std::int64_t>()))
       add_lease(lease);
     const auto stored = whole(flush(), "Keys");
     if (result_.keys + result_.expired_keys != head_.keys)
@@ -134,6 +171,8 @@ private:
       return;
     }
     check_etcd_limits(pair);
+    pair.set_create_revision(new_revision(pair.create_revision()));
+    pair.set_mod_revision(new_revision(pair.mod_revision()));
     make_room(pair.key().size() + pair.value().size());
     *batch_.add_kvs() = std::move(pair);
     ++result_.keys;
@@ -177,7 +216,7 @@ private:
 
   void finish() {
     auto last = step_of(pb::ImportRequest::FINISH);
-    last.set_revision(head_.revision);
+    last.set_revision(new_revision(head_.revision));
     try {
       result_.revision = number(send_step(last), "Revision");
       result_.source_revision = head_.revision;
@@ -267,6 +306,7 @@ private:
   etcd_head head_;
   etcd_import_result result_;
   std::unordered_map<std::int64_t, bool> live_leases_;
+  std::map<std::int64_t, std::int64_t> new_revisions_; ///< by those of the source; empty: they stay
   pb::ImportRequest batch_ = step_of(pb::ImportRequest::ADD);
   std::size_t batch_bytes_ = 0;
   import_clock::time_point last_step_;
@@ -281,11 +321,12 @@ document read_etcd_status(session& server) {
   return etcd_status_in(server.call_any(std::move(what)));
 }
 
-etcd_import_result import_etcd(session& server, etcd_source_options source, const warning_sink& warn) {
+etcd_import_result import_etcd(session& server, etcd_source_options source, bool renumber,
+                               const warning_sink& warn) {
   etcd_importer importer{server, std::move(source), warn};
   static_cast<void>(server.endpoint()); // a password prompt must still end with Ctrl-C
   catch_signals({SIGINT, SIGTERM, SIGHUP}, true);
-  return importer.run();
+  return importer.run(renumber);
 }
 
 } // namespace holdfast::cli

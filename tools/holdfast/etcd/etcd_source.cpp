@@ -52,7 +52,8 @@ std::string explain_source_refusal(const etcd_source_options& source, const grpc
         "it was compacted during the import. Stop its clients, pause its compaction, and repeat the command";
   else if (says("authentication failed"))
     advice = "check --source-user and the password";
-  else if (says("user name is empty") || reply.code == grpc_code::unauthenticated)
+  else if (says("user name is empty") || says("user name not found") ||
+           reply.code == grpc_code::unauthenticated)
     advice = "log in with --source-user";
   else if (reply.code == grpc_code::permission_denied)
     advice = "give --source-user a user that may read all keys, such as root";
@@ -201,17 +202,36 @@ std::optional<std::int64_t> etcd_source::granted_ttl(std::int64_t lease) {
   return response.ttl() < 0 ? std::nullopt : std::optional(response.grantedttl());
 }
 
-std::vector<std::int64_t> etcd_source::leases() {
+std::optional<std::vector<std::int64_t>> etcd_source::leases() {
   const auto reply = call("Lease/LeaseLeases", pb::EmptyRequest{});
   if (reply.code == grpc_code::permission_denied || reply.code == grpc_code::unimplemented ||
       reply.code == grpc_code::resource_exhausted)
-    return {};
+    return std::nullopt;
   const auto response = decode<pb::LeaseLeasesResponse>(reply);
   std::vector<std::int64_t> out;
   out.reserve(static_cast<std::size_t>(response.leases_size()));
   for (const auto& lease : response.leases())
     out.push_back(lease.id());
   return out;
+}
+
+std::vector<std::string> etcd_source::names(const char* method, const std::string& user) {
+  pb::AuthName request;
+  request.set_name(user);
+  const auto reply = call(method, request);
+  if (reply.code == grpc_code::permission_denied)
+    throw failure{"this login may not list accounts: run holdfast etcd import with --accounts-only and "
+                  "--source-user root"};
+  if (reply.code == grpc_code::unimplemented)
+    throw failure{"the source does not list accounts: if it is Holdfast, see holdfast users list there"};
+  const auto response = decode<pb::AuthNames>(reply);
+  return {response.names().begin(), response.names().end()};
+}
+
+pb::AuthRoleGetResponse etcd_source::role(const std::string& name) {
+  pb::AuthName request;
+  request.set_name(name);
+  return decode<pb::AuthRoleGetResponse>(call("Auth/RoleGet", request));
 }
 
 } // namespace holdfast::cli

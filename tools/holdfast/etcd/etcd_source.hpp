@@ -1,6 +1,7 @@
 // The etcd that an import reads. Blocking; one thread. Every function throws failure with a next step.
 #pragma once
 
+#include "etcd_auth.pb.h"
 #include "etcd_rpc.pb.h"
 #include "tools/holdfast/etcd/grpc_channel.hpp"
 
@@ -39,8 +40,11 @@ public:
   void for_each_key(std::int64_t revision, const std::function<void(etcd::pb::KeyValue&)>& each);
   /// In seconds. Nothing if the lease has expired or was revoked.
   [[nodiscard]] std::optional<std::int64_t> granted_ttl(std::int64_t lease);
-  /// Empty if the source does not list them for this user.
-  [[nodiscard]] std::vector<std::int64_t> leases();
+  /// Nothing if the source does not list them for this user.
+  [[nodiscard]] std::optional<std::vector<std::int64_t>> leases();
+  /// The result of Auth/UserList, Auth/RoleList or Auth/UserGet.
+  [[nodiscard]] std::vector<std::string> names(const char* method, const std::string& user = {});
+  [[nodiscard]] etcd::pb::AuthRoleGetResponse role(const std::string& name);
 
 private:
   /// Repeats the call while the source is unavailable, and logs in when necessary.
