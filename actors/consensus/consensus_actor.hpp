@@ -125,6 +125,8 @@ private:
   void note_configs(const raft::output& out);
   void fetch_from_disk(const raft::output& out);
   void move_snapshots(const raft::output& out);
+  void read_next_chunk();
+  void take_chunk(const msg::snapshot_bytes_ptr& chunk);
   void fail(const std::string& why);
 
   // The active role.
@@ -205,6 +207,8 @@ private:
   };
   std::unordered_map<raft::node_id, peer_face> peers_;
   std::unordered_map<raft::node_id, raft::instant> linked_at_; ///< when each member's link last came up
+  std::deque<raft::snapshot_chunk> chunks_; ///< to be sent; the log's writer is reading the first
+  raft::instant chunk_asked_;
 
   // Promises to other members, kept until what they promise is durable.
   struct held_promises {

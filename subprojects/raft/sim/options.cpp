@@ -114,8 +114,10 @@ void draw_later_options(std::uint64_t seed, options& result) {
   random_source random{mix64(seed ^ 0x6c61746572ULL)};
   result.mixed_members = random.per_mille(250);
   result.overtake = draw(random, 250, 10ms, 60ms, 0us, 1us);
-  if (result.overtake.mean.count() == 0)
+  if (result.overtake.mean.count() == 0) {
+    result.lim.max_window_bytes.value = random.per_mille(700) ? 64U << 10U : 0;
     return;
+  }
   // Many snapshots, each of one piece that fits between two of them once nothing delays it any more.
   result.think_low = random.between(5ms, 40ms);
   result.think_high = result.think_low + random.between(10ms, 100ms);

@@ -139,6 +139,7 @@ private:
   std::uint64_t ids_ = 0;
   std::vector<term_t> tickets_;                               ///< issued so far
   bool snapshots_wait_ = options_.overtake.mean.count() != 0; ///< behind other bytes, on their way
+  std::map<std::size_t, true_time> last_chunk_;               ///< when it arrives, by receiver
   std::string wire_;
 };
 

@@ -182,9 +182,13 @@ void world::send_chunk(std::size_t from, const snapshot_chunk& what) {
     throw violation{"snapshot transfer", "a chunk beyond the snapshot's end was asked for"};
   const auto fate = net.send(from, *to);
   const auto paced = snapshots_wait_ ? later_.between(0us, 400'000us) : 0us;
+  // A window of chunks shares a connection, which keeps their order. Losses and stray copies remain.
+  auto& in_order = last_chunk_[*to];
+  if (fate.copies > 0)
+    in_order = std::max(in_order + 1us, now_ + fate.delay[0]);
   for (std::uint32_t copy = 0; copy < fate.copies; ++copy)
     queue_.push(
-        now_ + paced + fate.delay[copy],
+        copy == 0 && options_.lim.max_window_bytes.value > 0 ? in_order : now_ + paced + fate.delay[copy],
         {*to, 0,
          arrival{from, chunk{what.id, what.offset, bytes.substr(what.offset.value, what.length.value)}, 0}});
 }

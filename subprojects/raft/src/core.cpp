@@ -184,6 +184,7 @@ void core::handle(const ev::link_up& e) {
   if (!p)
     return;
   p->latency.cancel(); // the time without a link says nothing about its disk
+  p->window = bulk_window{{.most = limits_.max_window_bytes.value}}; // the route may be another one
   if (p->state == progress_state::snapshot) {
     offer_snapshot(*p);
     return;

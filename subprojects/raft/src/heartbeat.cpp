@@ -44,6 +44,10 @@ void core::on(const message& m, const heartbeat_response& b) {
   p->recovering = b.recovering;
   p->recovery_mark = b.recovery_mark;
   if (b.round > p->answered_round && b.round <= lead->round) {
+    if (b.round == p->timed_round) {
+      const bool idle = !p->snapshot && p->next > commit_ && p->inflight.bytes().value < bulk_window::least;
+      p->window.probed(now_ - p->timed_round_sent, idle, now_);
+    }
     p->answered_round = b.round;
     round_answered();
   }
@@ -79,6 +83,11 @@ void core::start_round() {
     lead.batches.push_back({lead.round, commit_, std::move(lead.new_reads)});
     lead.new_reads.clear();
   }
+  for (progress& p : lead.peers)
+    if (p.answered_round >= p.timed_round || !recently_heard(p)) {
+      p.timed_round = lead.round;
+      p.timed_round_sent = now_;
+    }
   for (const progress& p : lead.peers)
     send(p.id, heartbeat{.round = lead.round,
                          .commit = std::min(commit_, p.match),

@@ -128,6 +128,7 @@ void core::sync_peers() {
     p.last_heard = now_; // a fresh leader gives everybody one election timeout to answer
     p.last_ack = now_;
     p.inflight.reset(limits_.max_inflight_appends);
+    p.window = bulk_window{{.most = limits_.max_window_bytes.value}};
     begin_catch_up(p);
     lead.peers.push_back(std::move(p));
   }

@@ -17,9 +17,9 @@ void inflight_window::clear() {
   bytes_ = {};
 }
 
-void inflight_window::add(index_t last, byte_count bytes) {
+void inflight_window::add(index_t last, byte_count bytes, instant sent) {
   assert(count_ < ring_.size());
-  ring_[(head_ + count_) % ring_.size()] = {last, bytes};
+  ring_[(head_ + count_) % ring_.size()] = {last, bytes, sent};
   ++count_;
   bytes_.value += bytes.value;
 }

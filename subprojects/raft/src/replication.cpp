@@ -8,6 +8,9 @@
 #include <cassert>
 
 namespace holdfast::raft {
+namespace {
+constexpr byte_count most_probe_bytes{4U << 10U};
+}
 
 void core::handle(const ev::propose& e) {
   proposal_outcome refused;
@@ -50,6 +53,22 @@ void core::replicate_all() {
     replicate_to(p);
 }
 
+/// Committed entries are bulk, because no write waits for them. The uncommitted bytes are added so that a peer also catches
+/// up under a load that delays every heartbeat.
+byte_count core::inflight_limit(const progress& p) const {
+  if (limits_.max_window_bytes.value == 0)
+    return limits_.max_inflight_bytes;
+  const std::uint64_t most = std::max(limits_.max_inflight_bytes.value, p.window.bytes());
+  return {p.next > commit_ ? most : std::min(most, p.window.bytes() + 2 * leading()->uncommitted_bytes)};
+}
+
+/// A window holds several messages, so that the link stays busy while one is acknowledged.
+byte_count core::piece_limit(const progress& p, byte_count most) const {
+  if (limits_.max_window_bytes.value == 0)
+    return most;
+  return {std::min(most.value, (p.snapshot ? p.window.bytes() : inflight_limit(p).value) / 4)};
+}
+
 void core::replicate_to(progress& p) {
   while (p.state != progress_state::snapshot) {
     const index_t previous = p.next.previous();
@@ -62,18 +81,24 @@ void core::replicate_to(progress& p) {
       return;
     if (p.state == progress_state::replicate && extend_last_append(p))
       continue;
-    if (p.state == progress_state::replicate && p.inflight.full(limits_.max_inflight_bytes))
+    if (p.state == progress_state::replicate && p.inflight.full(inflight_limit(p)))
       return;
     std::vector<entry> entries;
-    if (!nothing_new && log_.resident(p.next) &&
-        (p.state == progress_state::replicate || recently_heard(p))) {
+    // A probe is repeated until it is answered, so it must be small.
+    const bool probes = p.state == progress_state::probe;
+    const bool small = probes && limits_.max_window_bytes.value > 0;
+    if (!nothing_new && log_.resident(p.next) && (!probes || recently_heard(p)) &&
+        (!small || payload_size(log_.at(p.next)) <= most_probe_bytes.value)) {
+      const byte_count piece = piece_limit(p, limits_.max_append_bytes);
       const std::uint64_t count = log_.last_index().value - previous.value;
       entries.reserve(std::min<std::size_t>(count, limits_.max_append_entries));
-      log_.copy(p.next, log_.last_index(), limits_.max_append_entries, limits_.max_append_bytes, entries);
+      log_.copy(p.next, log_.last_index(), limits_.max_append_entries,
+                small ? std::min(piece, most_probe_bytes) : piece, entries);
     } else if (p.state == progress_state::replicate) {
       p.disk_read_pending = true;
       p.last_sent = now_;
-      out_->read_log.push_back({p.id, p.next, log_.first_resident().previous(), limits_.max_disk_read_bytes});
+      out_->read_log.push_back(
+          {p.id, p.next, log_.first_resident().previous(), piece_limit(p, limits_.max_disk_read_bytes)});
       return;
     }
     send_append(p, std::move(entries));
@@ -99,7 +124,7 @@ void core::send_append(progress& p, std::vector<entry> entries) {
   } else if (!entries.empty()) {
     if (p.inflight.empty())
       p.last_ack = now_; // the retry clock starts with the first unanswered message
-    p.inflight.add(entries.back().index, bytes);
+    p.inflight.add(entries.back().index, bytes, now_);
     p.next = entries.back().index.next();
   }
   p.told_commit =
@@ -130,7 +155,7 @@ bool core::extend_last_append(progress& p) {
   const entry& e = log_.at(p.next);
   const byte_count more{payload_size(e)};
   if (request->entries.size() >= limits_.max_append_entries ||
-      p.inflight.newest_bytes().value + more.value > limits_.max_append_bytes.value)
+      p.inflight.newest_bytes().value + more.value > piece_limit(p, limits_.max_append_bytes).value)
     return false;
   request->entries.push_back(e);
   request->leader_last = log_.last_index();
@@ -180,7 +205,7 @@ void core::on(const message& m, const append_response& b) {
   if (p->state == progress_state::probe)
     p->become_replicate();
   else if (p->state == progress_state::replicate)
-    p->inflight.answered(p->match);
+    appends_answered(*p);
   else if (p->snapshot && p->match >= p->snapshot->meta.index)
     p->become_replicate();
   advance_commit();
@@ -191,6 +216,15 @@ void core::on(const message& m, const append_response& b) {
     if (leading()->transfer && leading()->transfer->target == m.from)
       push_transfer();
   }
+}
+
+void core::appends_answered(progress& p) {
+  const byte_count before = p.inflight.bytes();
+  const instant sent = p.inflight.oldest_sent();
+  p.inflight.answered(p.match);
+  // Without a backlog the clients set the rate, which says nothing about the link.
+  if (p.inflight.bytes() < before && p.next <= log_.last_index())
+    p.window.delivered(before.value - p.inflight.bytes().value, now_ - sent, now_);
 }
 
 void core::append_rejected(progress& p, const append_response& b) {
@@ -211,8 +245,8 @@ void core::append_rejected(progress& p, const append_response& b) {
   replicate_to(p);
 }
 
-/// A message was lost on a link that looks healthy, or the peer is silent: go back to probing. A large
-/// message gets time to travel, for a second copy of it would only queue behind the first on a slow link.
+/// No answer for long. On a slow link the entries are still under way, and a second copy would only queue behind them. So an
+/// empty append follows them, which the peer rejects if any were lost. A silent peer, or one without a window, is probed.
 void core::retry_appends(progress& p) {
   const auto patience = [this](byte_count size) {
     constexpr std::uint64_t bytes_an_interval = 256U << 10; // 1 MiB/s with the default interval
@@ -224,6 +258,11 @@ void core::retry_appends(progress& p) {
     p.probe_pending = false;
     replicate_to(p);
   } else if (waits_for_acks && now_ - p.last_ack >= patience(p.inflight.oldest_bytes())) {
+    if (limits_.max_window_bytes.value > 0 && recently_heard(p) && log_.term_at(p.next.previous())) {
+      p.last_ack = now_;
+      send_append(p, {});
+      return;
+    }
     p.become_probe();
     replicate_to(p);
   } else if (p.disk_read_pending && now_ - p.last_sent >= limits_.append_retry_interval) {
@@ -283,7 +322,7 @@ void core::log_for_peer(const ev::log_entries& e) {
   p->disk_read_pending = false;
   const bool cut = !log_.term_at(p->next.previous()); // meanwhile: replicate_to() turns to the snapshot
   if (p->state == progress_state::replicate && e.first == p->next && !cut &&
-      !p->inflight.full(limits_.max_inflight_bytes)) {
+      !p->inflight.full(std::max(limits_.max_inflight_bytes, limits_.max_window_bytes))) {
     std::vector<entry> entries;
     for (const entry& x : e.entries) {
       if (x.index != index_t{e.first.value + entries.size()} || entries.size() >= limits_.max_append_entries)

@@ -31,8 +31,7 @@ void core::begin_snapshot(progress& p) {
   p.state = progress_state::snapshot;
   p.inflight.clear();
   p.disk_read_pending = false;
-  p.snapshot =
-      snapshot_progress{.meta = snapshot_, .stored = {}, .chunk_pending = false, .last_activity = now_};
+  p.snapshot = snapshot_progress{.meta = snapshot_, .stored = {}, .sent = {}, .last_activity = now_};
   offer_snapshot(p);
 }
 
@@ -43,12 +42,15 @@ void core::offer_snapshot(progress& p) {
 
 void core::request_chunk(progress& p) {
   snapshot_progress& s = *p.snapshot;
-  if (s.chunk_pending || s.stored >= s.meta.size)
-    return;
-  s.chunk_pending = true;
-  const std::uint64_t left = s.meta.size.value - s.stored.value;
-  out_->send_chunks.push_back({p.id, s.meta.id, s.meta.index, s.stored,
-                               byte_count{std::min(left, limits_.snapshot_chunk_bytes.value)}});
+  const std::uint64_t window = limits_.max_window_bytes.value == 0 ? 1 : p.window.bytes();
+  while (s.sent < s.meta.size && s.sent.value - s.stored.value < window) {
+    const auto earlier = s.ends.upper_bound(s.sent.value);
+    const std::uint64_t left = (earlier == s.ends.end() ? s.meta.size.value : earlier->first) - s.sent.value;
+    const byte_count length{std::min(left, piece_limit(p, limits_.snapshot_chunk_bytes).value)};
+    out_->send_chunks.push_back({p.id, s.meta.id, s.meta.index, s.sent, length});
+    s.sent.value += length.value;
+    s.ends.emplace(s.sent.value, now_);
+  }
 }
 
 /// No answer for long: offer again. By then a newer snapshot may be the better one, and the old one gone.
@@ -56,9 +58,10 @@ void core::retry_snapshot(progress& p) {
   snapshot_progress& s = *p.snapshot;
   if (now_ - s.last_activity < limits_.snapshot_retry_interval)
     return;
-  s.chunk_pending = false;
+  s.sent = s.stored;
+  p.window.restart();
   if (s.meta.id != snapshot_.id)
-    s = {.meta = snapshot_, .stored = {}, .chunk_pending = false, .last_activity = now_};
+    s = {.meta = snapshot_, .stored = {}, .sent = {}, .last_activity = now_};
   offer_snapshot(p);
 }
 
@@ -86,8 +89,11 @@ void core::on(const message& m, const snapshot_status& b) {
   }
   if (b.stored > s.meta.size)
     return;
-  if (b.stored != s.stored)
-    s.chunk_pending = false;
+  if (const auto chunk = s.ends.find(b.stored.value); chunk != s.ends.end() && b.stored > s.stored)
+    p->window.delivered(b.stored.value - s.stored.value, now_ - chunk->second, now_);
+  s.ends.erase(s.ends.begin(), s.ends.upper_bound(b.stored.value));
+  if (b.stored < s.stored || b.stored > s.sent) // the peer lost bytes, or has them from an earlier attempt
+    s.sent = b.stored;
   s.stored = b.stored;
   request_chunk(*p);
 }

@@ -228,6 +228,9 @@ private:
   [[nodiscard]] message* last_to(node_id peer);
   void spread_commit();
   void retry_appends(progress& p);
+  [[nodiscard]] byte_count inflight_limit(const progress& p) const;
+  [[nodiscard]] byte_count piece_limit(const progress& p, byte_count most) const;
+  void appends_answered(progress& p);
   void advance_commit();
   void log_for_peer(const ev::log_entries& e);
 

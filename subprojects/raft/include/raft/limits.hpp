@@ -22,7 +22,7 @@ struct limits {
   std::uint32_t clock_drift_permille = 50;
   /// The oldest unfinished persist may be this old before the disk counts as stalled.
   duration disk_stall_limit = std::chrono::milliseconds{500};
-  /// An append that brings no answer for this long is sent again from the last known match. It gets as long
+  /// After an append brought no answer for this long, an empty one finds out whether it was lost. It gets as long
   /// again for every 256 KiB of its entries.
   duration append_retry_interval = std::chrono::milliseconds{250};
   /// A snapshot offer or chunk that brings no answer for this long is offered again.
@@ -60,6 +60,9 @@ struct limits {
   duration disk_hang_limit = std::chrono::seconds{30};
   /// How long a member counts as slow after a slow write, so that one quick write among slow ones changes nothing.
   duration slow_disk_memory = std::chrono::seconds{10};
+  /// Per peer: the largest bulk_window, which bounds the snapshot chunks and committed entries in flight. The host should
+  /// deliver chunks in order. 0: one chunk at a time, and max_inflight_bytes of entries.
+  byte_count max_window_bytes{0};
 
   /// A write that takes longer is slow. It is half the stall limit because a write may wait for the sync before its own.
   [[nodiscard]] constexpr duration slow_write_limit() const { return disk_stall_limit / 2; }

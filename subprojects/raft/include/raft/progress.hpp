@@ -3,7 +3,10 @@
 // limit; `snapshot` waits until the peer holds a snapshot, because the entries it needs are gone.
 #pragma once
 
+#include <raft/bulk_window.hpp>
 #include <raft/message.hpp>
+
+#include <map>
 
 namespace holdfast::raft {
 
@@ -15,18 +18,21 @@ public:
   [[nodiscard]] bool full(byte_count max_bytes) const {
     return count_ == ring_.size() || bytes_ >= max_bytes;
   }
-  void add(index_t last, byte_count bytes);
+  void add(index_t last, byte_count bytes, instant sent = {});
   /// The newest message was made longer before it left.
   void extend_newest(index_t last, byte_count more);
   void answered(index_t match);
   [[nodiscard]] byte_count newest_bytes() const;
   [[nodiscard]] byte_count oldest_bytes() const;
+  [[nodiscard]] instant oldest_sent() const { return ring_[head_].sent; }
+  [[nodiscard]] byte_count bytes() const { return bytes_; }
   void clear();
 
 private:
   struct record {
     index_t last;
     byte_count bytes;
+    instant sent;
   };
   std::vector<record> ring_;
   std::size_t head_ = 0;
@@ -39,9 +45,12 @@ enum class progress_state : std::uint8_t { probe, replicate, snapshot };
 
 struct snapshot_progress {
   snapshot_meta meta;
-  byte_count stored;          ///< as last reported by the peer
-  bool chunk_pending = false; ///< asked the host to send from `stored`, no answer yet
+  byte_count stored; ///< as last reported by the peer
+  byte_count sent;   ///< where the next chunk begins
   instant last_activity;
+  /// Where each unconfirmed chunk ends, and when it was first sent. A repeated chunk crosses none of these offsets: the peer
+  /// takes only a chunk that begins where its bytes end, and the first copies may still arrive.
+  std::map<std::uint64_t, instant> ends{};
 };
 
 /// Times one entry after another from its append on the leader to the peer's acknowledgement.
@@ -89,6 +98,9 @@ struct progress {
   inflight_window inflight;
   std::optional<snapshot_progress> snapshot;
   latency_meter latency;
+  bulk_window window;
+  std::uint64_t timed_round = 0; ///< the heartbeat round that measures the round trip
+  instant timed_round_sent;
 
   void become_probe();
   void become_replicate();
