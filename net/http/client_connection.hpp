@@ -33,6 +33,7 @@ public:
   asio::awaitable<std::optional<std::size_t>> read_some(std::span<std::byte> into);
   /// As client_stream::take_ahead.
   void take_ahead(std::size_t most) { stream_->take_ahead(most); }
+  [[nodiscard]] std::chrono::microseconds round_trip() { return stream_->round_trip(); }
 
   /// The connection is cut at this time unless it is moved; max() for never.
   void set_deadline(clock::time_point at);

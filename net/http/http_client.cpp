@@ -312,6 +312,10 @@ public:
       connection_->take_ahead(most);
   }
 
+  std::chrono::microseconds round_trip() override {
+    return connection_ ? connection_->round_trip() : std::chrono::microseconds{};
+  }
+
 private:
   connection_ptr connection_;
   client_response head_;

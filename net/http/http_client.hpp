@@ -145,6 +145,8 @@ public:
                                                                        std::chrono::milliseconds idle) = 0;
   /// The other side may send no more than that ahead of the reader. 0: as much as the kernel likes.
   virtual void take_ahead(std::size_t most) = 0;
+  /// Of the bytes that arrive, as the kernel measures it. Zero: unknown.
+  [[nodiscard]] virtual std::chrono::microseconds round_trip() { return {}; }
 };
 
 struct client_stream_result {

@@ -3,6 +3,7 @@
 #include <boost/asio/bind_cancellation_slot.hpp>
 #include <boost/asio/bind_executor.hpp>
 #include <boost/asio/post.hpp>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <sys/ioctl.h>
 #include <sys/sendfile.h>
@@ -20,6 +21,12 @@ using asio::redirect_error;
 using asio::use_awaitable;
 
 namespace {
+
+tcp_info tcp_info_of(int fd) {
+  tcp_info out{};
+  socklen_t size = sizeof out;
+  return ::getsockopt(fd, IPPROTO_TCP, TCP_INFO, &out, &size) == 0 ? out : tcp_info{};
+}
 
 tcp::socket::wait_type wait_type_of(tls_progress::need what) {
   return what == tls_progress::need::readable ? tcp::socket::wait_read : tcp::socket::wait_write;
@@ -214,21 +221,41 @@ void tls_stream::limit_unread(std::size_t came) {
 void tls_stream::take_ahead(std::size_t most) {
   if (std::exchange(most_ahead_, most) != most)
     set_room();
+  else if (const int clamp = static_cast<int>(most);
+           clamp > 0) // the kernel resets it when packet sizes change
+    ::setsockopt(next_layer().native_handle(), IPPROTO_TCP, TCP_WINDOW_CLAMP, &clamp, sizeof clamp);
+}
+
+std::chrono::microseconds tls_stream::round_trip() {
+  const auto info = tcp_info_of(next_layer().native_handle());
+  // Without timestamps the kernel keeps only the shortest one, which hides a queue.
+  return std::chrono::microseconds((info.tcpi_options & TCPI_OPT_TIMESTAMPS) != 0 ? info.tcpi_rcv_rtt : 0);
 }
 
 /// A hint: where the kernel refuses, all works as without it.
 void tls_stream::set_room() {
-  constexpr auto no_limit = std::numeric_limits<int>::max();
+  constexpr std::size_t no_limit = std::size_t{1} << 30U;
+  constexpr std::size_t largest_buffer = std::size_t{200} << 10U; // net.core.rmem_max on most hosts
   const auto or_none = [](std::size_t limit) { return limit == 0 ? std::size_t{no_limit} : limit; };
-  const auto room = std::min({or_none(unread_room_), or_none(most_ahead_), std::size_t{no_limit}});
   const int fd = next_layer().native_handle();
-  if (room == no_limit) {
-    const int kernels_own = 0;
-    ::setsockopt(fd, SOL_SOCKET, SO_BUF_LOCK, &kernels_own, sizeof kernels_own);
+  const auto set = [fd](int level, int option, std::size_t value) {
+    const int number = static_cast<int>(std::min(value, std::size_t{no_limit}));
+    ::setsockopt(fd, level, option, &number, sizeof number);
+  };
+  // A small window gets a fixed buffer too, because the kernel lifts the clamp whenever it enlarges the buffer.
+  const auto buffer =
+      std::min(or_none(unread_room_), or_none(most_ahead_ > largest_buffer ? 0 : most_ahead_));
+  if (buffer == no_limit) {
+    set(SOL_SOCKET, SO_BUF_LOCK, 0);
+    // The kernel enlarges a buffer only when the connection beats its best rate, which a shrunken one prevents. A low-water
+    // mark enlarges it at once, and beyond rmem_max.
+    set(SOL_SOCKET, SO_RCVLOWAT, std::size_t{2} * tcp_info_of(fd).tcpi_rcv_space);
+    set(SOL_SOCKET, SO_RCVLOWAT, 1);
   } else {
-    const int bytes = static_cast<int>(room);
-    ::setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &bytes, sizeof bytes);
+    set(SOL_SOCKET, SO_RCVBUF,
+        std::max(buffer, unread_limit::least)); // a smaller one drops the first packets
   }
+  set(IPPROTO_TCP, TCP_WINDOW_CLAMP, or_none(most_ahead_));
 }
 
 void tls_stream::start_read(asio::mutable_buffer into, io_handler handler) {

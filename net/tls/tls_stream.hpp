@@ -57,6 +57,8 @@ public:
 
   /// The other side may send no more than that ahead of the reader. 0: as much as the kernel likes.
   void take_ahead(std::size_t most);
+  /// Of the bytes that arrive, as the kernel measures it. Zero: unknown.
+  [[nodiscard]] std::chrono::microseconds round_trip();
   /// The stream belongs to that loop from now on. Nothing may be under way. When the loop cannot take it, it is closed.
   void move_to(const executor_type& loop);
 

@@ -2,6 +2,9 @@
 // Requirements: PRE-05, C-09.
 #include "net/tls/unread_limit.hpp"
 
+#include "net/tls/tls_stream.hpp"
+
+#include <boost/asio/io_context.hpp>
 #include <doctest/doctest.h>
 
 namespace holdfast::net {
@@ -29,6 +32,21 @@ TEST_CASE("the room of a reader that takes all there is belongs to the kernel") 
   CHECK(limit.read(start + 3s, 1'000, 500'000) == unread_limit::least);
   CHECK(limit.read(start + 4s, 500'000, 0) == unread_limit::kernels_own);
   CHECK_FALSE(limit.read(start + 5s, 500'000, 0));
+}
+
+TEST_CASE("a receive buffer grows again when its limit is lifted") {
+  asio::io_context loop;
+  const tcp::acceptor listener(loop, tcp::endpoint(asio::ip::address_v4::loopback(), 0));
+  tls_stream stream{tcp::socket(loop)};
+  stream.next_layer().connect(listener.local_endpoint());
+  const auto buffer_with = [&stream](std::size_t limit) {
+    stream.take_ahead(limit);
+    tcp::socket::receive_buffer_size size;
+    stream.next_layer().get_option(size);
+    return size.value();
+  };
+  const int shrunken = buffer_with(unread_limit::least);
+  CHECK(buffer_with(0) > shrunken);
 }
 
 } // namespace holdfast::net
