@@ -34,6 +34,7 @@ struct transfer_facts {
   msg::files_status status;
   std::map<std::string, msg::files_state> heard; ///< by raft id, as each member said (transfer_links)
   std::map<std::string, std::chrono::steady_clock::time_point> heard_at; ///< the same (transfer_links)
+  std::map<std::string, std::chrono::microseconds> round_trips; ///< of idle links, by raft id (link_pace)
   std::set<msg::blob_id> damaged;    ///< counted in `status.bad` and not replaced yet (blob_care)
   std::set<msg::blob_id> unreadable; ///< here, but not held after an I/O error (blob_care)
   /// Content that came or went since the tree was drawn: its names are drawn anew (transfer_part::note).

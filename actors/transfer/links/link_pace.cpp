@@ -1,6 +1,7 @@
 #include "actors/transfer/links/link_pace.hpp"
 
 #include "actors/runtime/clock.hpp"
+#include "actors/transfer/links/pull_plan.hpp"
 
 #include <boost/asio/ip/address.hpp>
 
@@ -16,47 +17,56 @@ namespace {
 
 constexpr auto calm_interval = std::chrono::seconds(1);
 constexpr auto way_in_use = std::chrono::seconds(2);
-constexpr auto probe_lost = std::chrono::seconds(2);
+constexpr auto busy_probe_interval = std::chrono::milliseconds(50);
+constexpr auto long_link = std::chrono::milliseconds(10);
+constexpr std::size_t most_copies_at_once = 16; ///< as many connections as the client keeps
 
 std::uint64_t stamp_of(steady::time_point at) {
   return static_cast<std::uint64_t>(
       std::chrono::duration_cast<std::chrono::microseconds>(at.time_since_epoch()).count());
 }
 
+raft::instant window_time(steady::time_point at) {
+  return {static_cast<std::int64_t>(stamp_of(at))};
+}
+
 } // namespace
 
-std::size_t link_pace::took(const std::string& member, std::uint64_t bytes) {
+std::size_t link_pace::took(const std::string& member, std::uint64_t bytes,
+                            std::chrono::microseconds round_trip) {
   // Members on one host have no network between them: late answers tell of a busy processor, and would slow copies
   // down for nothing.
   boost::system::error_code no_address;
   const auto own = boost::asio::ip::make_address(facts_.setup->own_ip, no_address);
   if (!no_address && own.is_loopback())
-    return network_window::no_limit;
+    return 0;
   auto& way = ways_[member];
-  way.moved += bytes;
   way.used = steady::now();
+  way.window.delivered(bytes, round_trip, window_time(way.used));
   if (!std::exchange(watching_, true)) {
     auto work = [this]() -> awaitable<void> { co_await watch(); };
     begin("measure a link", std::move(work));
   }
-  return way.window.room();
+  // All members copy an upload over the sender's one link, where the smallest window of each takes 130 ms at 1 Mbit/s.
+  return way.window.bytes() - raft::bulk_window::least / 2;
 }
 
-void link_pace::probe(const std::string& member, way_state& to, instant now) {
-  if (to.asked && now - *to.asked < probe_lost) {
-    to.window.measured(now - *to.asked); // it takes that long at least
-    return;
-  }
-  to.asked = now;
-  links_.send(frames::probe{stamp_of(now)}, member);
+std::size_t link_pace::copies_at_once() const {
+  std::size_t out = pull_plan::at_once;
+  for (const auto& [member, way] : ways_)
+    if (way.window.round_trip() >= long_link)
+      out = std::clamp<std::size_t>(way.window.bytes() / (2 * bounds.first), out, most_copies_at_once);
+  return out;
 }
 
 void link_pace::take(const std::string& member, const frames::echo& answer) {
-  const auto at = ways_.find(member);
-  if (at == ways_.end() || !at->second.asked || stamp_of(*at->second.asked) != answer.stamp_us)
+  const auto now = steady::now();
+  if (answer.stamp_us > stamp_of(now))
     return;
-  at->second.window.measured(steady::now() - *at->second.asked);
-  at->second.asked.reset();
+  auto& way = ways_[member];
+  way.window.probed(std::chrono::microseconds(stamp_of(now) - answer.stamp_us), now - way.used > way_in_use,
+                    window_time(now));
+  facts_.round_trips[member] = way.window.round_trip();
 }
 
 void link_pace::look() {
@@ -65,11 +75,11 @@ void link_pace::look() {
     return;
   looked_ = now;
   for (const auto& member : facts_.setup->members) {
+    if (!member.linked)
+      ways_.erase(member.raft_id); // it may return by another route
     if (member.raft_id == facts_.setup->self || !member.linked)
       continue;
-    auto& way = ways_[member.raft_id];
-    way.window.look(0);
-    probe(member.raft_id, way, now);
+    links_.send(frames::probe{stamp_of(now)}, member.raft_id);
   }
 }
 
@@ -77,7 +87,7 @@ void link_pace::look() {
 awaitable<void> link_pace::watch() {
   runtime::timer timer(config_.executor);
   for (bool used = true; used && !facts_.closed;) {
-    timer.expires_after(network_window::interval);
+    timer.expires_after(busy_probe_interval);
     co_await timer.async_wait(boost::asio::use_awaitable);
     const auto now = steady::now();
     used = false;
@@ -85,8 +95,7 @@ awaitable<void> link_pace::watch() {
       if (now - way.used > way_in_use)
         continue;
       used = true;
-      way.window.look(std::exchange(way.moved, 0));
-      probe(member, way, now);
+      links_.send(frames::probe{stamp_of(now)}, member);
     }
   }
   watching_ = false;

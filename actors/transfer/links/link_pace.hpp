@@ -1,13 +1,13 @@
-// Measures the ways to the other members, and says how many bytes may be on them (network_window.hpp). Loop thread only.
+// Measures the ways to the other members, and says how many bytes may be on them (raft/bulk_window.hpp). Loop thread only.
 // Requirements: PRE-05, C-09.
 #pragma once
 
-#include "actors/transfer/links/network_window.hpp"
 #include "actors/transfer/links/transfer_links.hpp"
+
+#include <raft/bulk_window.hpp>
 
 #include <chrono>
 #include <map>
-#include <optional>
 #include <string>
 
 namespace holdfast::transfer {
@@ -16,8 +16,11 @@ class link_pace : transfer_part {
 public:
   link_pace(const transfer_tools& with, transfer_links& links) : transfer_part(with), links_(links) {}
 
-  /// So many bytes came from that member. How many may be on their way from it at once; network_window::no_limit.
-  std::size_t took(const std::string& member, std::uint64_t bytes);
+  /// So many bytes came from that member, with this round trip by the kernel's measure. How many may be on their way from it
+  /// at once; 0: no limit.
+  std::size_t took(const std::string& member, std::uint64_t bytes, std::chrono::microseconds round_trip);
+  /// How many files to copy at once. Each costs a round trip, so a long link with room takes more.
+  [[nodiscard]] std::size_t copies_at_once() const;
   /// The answer to a probe.
   void take(const std::string& member, const frames::echo& answer);
   /// At every look: learns how long a calm round trip takes.
@@ -25,15 +28,14 @@ public:
 
 private:
   using instant = std::chrono::steady_clock::time_point;
+  static constexpr raft::bulk_window::bounds bounds{
+      .first = 32U << 10U, .most = 32U << 20U, .queue = std::chrono::milliseconds(15)};
   struct way_state {
-    network_window window;
-    std::uint64_t moved = 0; ///< since its last look
+    raft::bulk_window window{bounds};
     instant used;
-    std::optional<instant> asked; ///< by a probe that is not answered yet
   };
 
   boost::asio::awaitable<void> watch();
-  void probe(const std::string& member, way_state& to, instant now);
 
   transfer_links& links_;
   std::map<std::string, way_state> ways_;

@@ -119,7 +119,7 @@ void pull_plan::ended(const msg::blob_id& id, pull_end how, instant now) {
   ++one.rounds;
 }
 
-std::vector<pull_order> pull_plan::next(const std::string& active, instant now) {
+std::vector<pull_order> pull_plan::next(const std::string& active, instant now, std::size_t most) {
   auto running = state_->running(false);
   auto large = state_->running(true);
   std::size_t under_way = 0;
@@ -129,7 +129,7 @@ std::vector<pull_order> pull_plan::next(const std::string& active, instant now) 
   under_way += syncing - std::min(syncing, more_for_syncs);
   std::vector<pull_order> out;
   for (auto& [key, one] : state_->order) {
-    if (under_way >= at_once + (one->wish.awaited ? more_for_readers : 0))
+    if (under_way >= most + (one->wish.awaited ? more_for_readers : 0))
       break;
     if (!one->from.empty() || now < one->rest_until)
       continue;

@@ -1,5 +1,5 @@
 // Which missing content is copied next, and from whom. What a reader waits for goes first, then files up to 1 MiB, then
-// the rest, each by revision. Four at once; of large ones one from each holder. One that only waits for the disk makes room
+// the rest, each by revision. Four at once or more; of large ones one from each holder. One that only waits for the disk makes room
 // for the next. A holder without progress for 5 s is left for the next one; when all failed, again after 1, 2, 4 … 60 s.
 // Pure; the caller brings the time.
 // Requirements: PRE-05, PRE-07.
@@ -57,7 +57,8 @@ public:
   void ended(const msg::blob_id& id, pull_end how, instant now);
 
   /// What to begin now; it counts as under way until ended(). `active` is asked last.
-  [[nodiscard]] std::vector<pull_order> next(const std::string& active, instant now);
+  [[nodiscard]] std::vector<pull_order> next(const std::string& active, instant now,
+                                             std::size_t most = at_once);
   /// Content whose holders are not known, to be asked for; at most `most`.
   [[nodiscard]] std::vector<msg::blob_id> without_holder(std::size_t most) const;
   /// True when every member that could hold it had it wrong, or said that it has none.

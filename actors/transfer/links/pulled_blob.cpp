@@ -226,7 +226,7 @@ awaitable<bool> puller::take_bytes(copy_ptr one, net::client_stream& from) {
       have += *came;
       end = *came == 0;
       if (has_link)
-        from.take_ahead(pace_.took(one->from, *came));
+        from.take_ahead(pace_.took(one->from, *came, from.round_trip()));
       if (grows)
         break; // its client waits until the members have what came
     }

@@ -65,7 +65,7 @@ void puller::plan_all(instant now) {
 void puller::begin_due(instant now) {
   if (facts_.status.own.full || facts_.closed)
     return; // it looks again by itself once there is room
-  for (const auto& order : plan_.next(facts_.setup->active_raft, now))
+  for (const auto& order : plan_.next(facts_.setup->active_raft, now, pace_.copies_at_once()))
     begin_copy(order);
 }
 

@@ -198,7 +198,7 @@ awaitable<msg::file_refusal> upload_book::let_others_follow(upload_ptr one, std:
       co_return why;
     if (now - one->offered >= offer_interval)
       offer(*one);
-    if (reach <= one->window.may_reach(*facts_.setup, now))
+    if (reach <= one->window.may_reach(*facts_.setup, now, facts_.round_trips))
       co_return msg::file_refusal{};
     if (!fits_majority(0)) // they said so after the upload had begun
       co_return no_room(one->wish.length ? *one->wish.length - std::min(*one->wish.length, one->arrived) : 0);

@@ -87,7 +87,9 @@ const upload_window::copy* upload_window::completing(const msg::files_setup& set
   return found[needed - 1];
 }
 
-std::uint64_t upload_window::may_reach(const msg::files_setup& setup, instant now) const {
+std::uint64_t
+upload_window::may_reach(const msg::files_setup& setup, instant now,
+                         const std::map<std::string, std::chrono::microseconds>& round_trips) const {
   bool enough = false;
   const auto* last = completing(setup, enough);
   if (enough)
@@ -95,7 +97,11 @@ std::uint64_t upload_window::may_reach(const msg::files_setup& setup, instant no
   if (last == nullptr)
     return least;
   const auto lately = [&](const copy& one) { return now - one.since < 2 * window_step; };
-  const auto lead = std::max(lately(*last) ? last->half_second : 0, last->bytes - last->before) / 2;
+  const auto taken =
+      std::min(2 * most, std::max(lately(*last) ? last->half_second : 0, last->bytes - last->before));
+  auto lead = taken / 2;
+  if (const auto far = round_trips.find(last->member); far != round_trips.end())
+    lead += 6 * taken * far->second / window_step;
   auto reach = last->bytes + std::clamp(lead, least, most);
   for (const auto& one : copies_) {
     const bool keeps_up = one.half_second > 0 && 2 * one.half_second >= last->half_second;

@@ -6,6 +6,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -19,7 +20,8 @@ namespace holdfast::transfer {
 [[nodiscard]] std::string awaited_voter(const std::vector<std::string>& holders, const msg::files_setup& setup);
 
 /// The member that receives an upload is ahead of the copy that completes the majority by no more than that copy took in
-/// a quarter of a second, 192 KiB at least and 64 MiB at most. So the wait after the last byte is short on fast links.
+/// a quarter of a second and six round trips, 192 KiB at least and 64 MiB at most. So the wait after the last byte is short,
+/// and a distant copy can still double its rate with each round trip.
 /// Copies that are half as fast as that one or faster stay within 64 MiB too: an upload can go on at any of them.
 class upload_window {
 public:
@@ -34,7 +36,9 @@ public:
   /// A member, or this one, has that much now.
   void took(const std::string& member, std::uint64_t bytes, instant now);
   /// The client may be read as long as no more than that has arrived. `no_limit`: this member is a majority by itself.
-  [[nodiscard]] std::uint64_t may_reach(const msg::files_setup& setup, instant now) const;
+  [[nodiscard]] std::uint64_t
+  may_reach(const msg::files_setup& setup, instant now,
+            const std::map<std::string, std::chrono::microseconds>& round_trips = {}) const;
   /// Bytes of the copy that completes the majority; 0: none that is known does.
   [[nodiscard]] std::uint64_t majority_has(const msg::files_setup& setup) const;
   /// Raft ids of the members that copied some of it within the last 2 s.
