@@ -224,6 +224,8 @@ runtime::task sequencer::evaluate(const store_state& state, keyspace& keys, queu
 
 awaitable<sequencer::outcome> sequencer::run_batch(state_ptr state, std::vector<call_ptr>& batch) {
   auto keys = state->keys;
+  if (is_ahead_of_clock(keys.head.revision, msg::wall_ms() * 1000))
+    co_return outcome::failed;
   keys.deletions_only = shared_.role.routing().disk_full;
   keys.room = limits_for(keys, shared_.parts.tracker);
   const auto now = runtime::clock::now();

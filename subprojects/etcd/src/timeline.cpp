@@ -1,5 +1,6 @@
 #include "etcd/timeline.hpp"
 
+#include "etcd/import.hpp"
 #include "store/cluster_records.hpp"
 #include "store/key_records.hpp"
 #include "store/standby_records.hpp"
@@ -10,12 +11,24 @@ namespace holdfast::etcd {
 
 namespace {
 
-/// A fixed step would repeat revisions when one backup is restored twice. The time in microseconds does not, because
-/// revisions rise more slowly. The step is for a clock that is behind.
+constexpr std::int64_t least_step = std::int64_t{1} << 32U;
+constexpr std::int64_t us_per_revision = 20;
+
+/// Counts from 2024, and reaches first_rounded_revision in 2087.
+std::int64_t clock_revision(std::int64_t unix_us) {
+  constexpr std::int64_t year_2024_us = 1'704'067'200'000'000;
+  return (unix_us - year_2024_us) / us_per_revision;
+}
+
+/// A fixed step would repeat revisions when one backup is restored twice. The clock does not, because writes wait for it.
 std::int64_t revision_after_loss(std::int64_t revision, std::int64_t unix_us) {
-  constexpr std::int64_t step = std::int64_t{1} << 32U;
-  constexpr std::int64_t earliest_plausible_us = std::int64_t{1} << 48U;
-  return unix_us > std::max(revision, earliest_plausible_us) ? unix_us : revision + step;
+  if (revision >= first_rounded_revision) // release 0.4.0 has moved it to the time in microseconds
+    return unix_us > revision ? unix_us : revision + least_step;
+  const auto by_clock = clock_revision(unix_us);
+  if (by_clock > std::max(revision, least_step) && by_clock < first_rounded_revision / 100 * 99)
+    return by_clock;
+  // The clock is wrong, or was. It still tells two restores of one backup apart.
+  return revision + least_step + std::max<std::int64_t>(unix_us, 0) / us_per_revision % (16 * least_step);
 }
 
 } // namespace
@@ -76,6 +89,12 @@ void take_over(head_record& head, const store_marks& marks, std::uint64_t random
   }
   head.line = marks.line;
   ++head.term;
+}
+
+bool is_ahead_of_clock(std::int64_t revision, std::int64_t unix_us) {
+  constexpr std::int64_t one_batch = 4096; // a greater lead does not come from writes
+  const auto lead = revision - clock_revision(unix_us);
+  return revision > least_step && lead > 0 && lead <= one_batch;
 }
 
 } // namespace holdfast::etcd

@@ -32,6 +32,10 @@ private:
 /// Makes the keyspace servable, and raises its term.
 void take_over(head_record& head, const store_marks& marks, std::uint64_t random, std::int64_t unix_us);
 
+/// True while writes must wait, because the next take_over() could otherwise repeat their revisions. That takes an
+/// average of 50,000 revisions a second since the revision was last moved.
+[[nodiscard]] bool is_ahead_of_clock(std::int64_t revision, std::int64_t unix_us);
+
 /// A number for a text, which is the same on every member and in every release.
 [[nodiscard]] std::uint64_t stable_id(std::string_view text);
 
