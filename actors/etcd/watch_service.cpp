@@ -56,7 +56,7 @@ public:
 
 private:
   void send(const pb::WatchResponse& response) { call_.send(encode(response, call_.headers.how, true)); }
-  void count_watches() { static_cast<void>(watch_share_.resize(watches_.size())); }
+  void count_watches() { static_cast<void>(watch_share_.resize(watches_.weight())); }
 
   void log_denial(const pb::WatchCreateRequest& request) {
     try {
@@ -94,8 +94,8 @@ private:
     const auto message = call_.take_message();
     if (!message)
       co_return false;
-    if (message->size() > limits::anonymous_request)
-      throw status(code::invalid_argument, "a watch request may have at most 16 KiB");
+    if (message->size() > limits::watch_request)
+      throw status(code::invalid_argument, "a watch request may have at most 96 KiB");
     pb::WatchRequest request;
     decode(*message, call_.headers.how, request);
     co_await service_
@@ -105,7 +105,7 @@ private:
       auto& wanted = *request.mutable_create_request();
       wanted.set_start_revision(watch_start(wanted.start_revision(), state->keys.head));
       log_denial(wanted);
-      const bool fits = watch_share_.resize_within_limits(watches_.size() + 1);
+      const bool fits = watch_share_.resize_within_limits(watches_.weight() + watch_weight(range_of(wanted)));
       send(watches_.create(state->keys, wanted, *who_,
                            fits ? "" : std::string(errors::too_many_requests.text)));
     } else if (request.has_cancel_request()) {

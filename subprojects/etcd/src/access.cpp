@@ -3,6 +3,7 @@
 #include "etcd/leases.hpp"
 #include "etcd/limits.hpp"
 #include "etcd/status.hpp"
+#include "util/work_meter.hpp"
 
 #include <algorithm>
 
@@ -69,12 +70,15 @@ public:
   void lease_keys(std::int64_t id, std::string_view action) const {
     if (who_.may(action, "*"))
       return;
-    const auto names = keys_of_lease(keys_, id);
-    // The first and the last name share the prefix of all, which one claim usually covers.
-    if (names.empty() || who_.may(action, specific_of({names.front(), names.back() + '\0'})))
-      return;
-    for (const auto& name : names)
+    // It skips all keys that one claim covers, so that a put does not cost as much as its lease has keys.
+    const auto lease = encode_lease_id(id);
+    for (auto key = next_lease_key(lease); key.starts_with(lease);) {
+      const auto name = key.substr(lease.size());
       require(action, name);
+      const auto covered = covered_prefix(name, action);
+      key.push_back('\0');
+      key = next_lease_key(covered == 0 ? key : prefix_end(key.substr(0, lease.size() + covered)));
+    }
   }
 
   /// Leases have no owner. A user who may write some key can use any lease whose keys that user may change.
@@ -84,6 +88,33 @@ public:
   }
 
 private:
+  /// Empty if there is none, or if `from` is the end of all keys.
+  [[nodiscard]] std::string next_lease_key(const std::string& from) const {
+    std::string out;
+    msg::work_meter::spend(200 + from.size());
+    if (!key_range{{}, from}.is_unbounded())
+      keys_.scan(table::lease_keys, from, [&out](std::string_view key, const msg::object_ref&) {
+        out = key;
+        return false;
+      });
+    return out;
+  }
+
+  /// The length of the shortest prefix of `name` under which `action` is allowed, or 0.
+  [[nodiscard]] std::size_t covered_prefix(const std::string& name, std::string_view action) const {
+    std::size_t shortest = 0;
+    for (std::size_t low = 1, high = name.size(); low <= high;) {
+      const auto middle = shortest == 0 ? high : (low + high) / 2;
+      if (who_.may(action, name.substr(0, middle) + '*')) {
+        shortest = middle;
+        high = middle - 1;
+      } else {
+        low = middle + 1;
+      }
+    }
+    return shortest;
+  }
+
   const keyspace& keys_;
   const permissions& who_;
 };

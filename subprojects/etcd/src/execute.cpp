@@ -1,5 +1,6 @@
 #include "etcd/execute.hpp"
 
+#include "etcd/deletion.hpp"
 #include "etcd/import.hpp"
 #include "etcd/kv.hpp"
 #include "etcd/limits.hpp"
@@ -21,6 +22,7 @@ public:
     auto response = std::make_unique<Response>();
     run(request, *response);
     set_header(keys_.head, from_.member_id, *response->mutable_header());
+    hide_unfinished_revision(keys_);
     return response;
   }
 

@@ -123,10 +123,12 @@ void discard_import_part(keyspace& keys) {
   constexpr std::size_t part_size = 500;
   auto& head = keys.head;
   std::vector<key_version> versions;
+  std::size_t name_bytes = 0;
   keys.scan(table::history, encode_position({head.import_start, 0}),
-            [&versions](std::string_view key, const msg::object_ref& record) {
+            [&](std::string_view key, const msg::object_ref& record) {
               versions.push_back(decode_version(decode_position(key), record));
-              return versions.size() < part_size;
+              name_bytes += versions.back().name.size();
+              return versions.size() < part_size && name_bytes < limits::mib;
             });
   for (const auto& one : versions) {
     keys.erase(table::history, encode_position(one.at));

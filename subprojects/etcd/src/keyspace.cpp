@@ -74,8 +74,9 @@ void keyspace::change(table which, std::string_view key, msg::object_ref record)
   auto& changed = changes_.at(static_cast<std::size_t>(which));
   bytes_ += key.size() + (record ? record->json.size() : 0) + mutation_overhead;
   if (bytes_ > limits::entry_bytes || undo_.size() >= limits::entry_mutations)
-    throw status(code::invalid_argument,
-                 "the request changes too many keys for one revision: split it into smaller ranges");
+    throw status(code::invalid_argument, std::string("the request changes too many keys for one revision") +
+                                             (allows_large ? "" : until_upgraded) +
+                                             ": split it into smaller ones");
   // The undo step comes first, so that a failed allocation can be rolled back.
   const auto at = changed.lower_bound(key);
   const bool known = at != changed.end() && at->first == key;
@@ -86,6 +87,7 @@ void keyspace::change(table which, std::string_view key, msg::object_ref record)
 void keyspace::roll_back(const savepoint& to) {
   head = to.head;
   bytes_ = to.bytes;
+  deferred.resize(to.deferred);
   for (; undo_.size() > to.steps; undo_.pop_back()) {
     auto& step = undo_.back();
     auto& changed = changes_.at(static_cast<std::size_t>(step.which));
@@ -97,7 +99,7 @@ void keyspace::roll_back(const savepoint& to) {
 }
 
 bool keyspace::batch_is_full() const {
-  return bytes_ >= limits::mib || undo_.size() >= 2048;
+  return bytes_ >= limits::mib || undo_.size() >= 2048 || !deferred.empty();
 }
 
 bool keyspace::is_current_in(const msg::object_view& later) const {

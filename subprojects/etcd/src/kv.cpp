@@ -1,5 +1,6 @@
 #include "etcd/kv.hpp"
 
+#include "etcd/deletion.hpp"
 #include "etcd/status.hpp"
 #include "util/work_meter.hpp"
 
@@ -97,7 +98,7 @@ void kv_request::range(const pb::RangeRequest& request, pb::RangeResponse& respo
   require_revision(request.revision());
   std::vector<key_version> found;
   response.set_count(collect_range(keys_, range_of(request),
-                                   request.revision() > 0 ? request.revision() : newest_revision,
+                                   request.revision() > 0 ? request.revision() : keys_.head.revision,
                                    candidates_of(request), found));
   std::erase_if(found, [&request](const key_version& one) { return !passes_filters(request, one); });
   const bool descends = request.sort_order() == pb::RangeRequest::DESCEND;
@@ -129,18 +130,27 @@ void kv_request::put(const pb::PutRequest& request, pb::PutResponse& response) {
 
 void kv_request::delete_range(const pb::DeleteRangeRequest& request, pb::DeleteRangeResponse& response) {
   std::vector<key_version> found;
-  response.set_deleted(collect_range(keys_, range_of(request), newest_revision, all_versions, found));
+  const auto most = keys_.allows_large && !request.prev_kv() ? direct_deletions : all_versions;
+  response.set_deleted(collect_range(keys_, range_of(request), keys_.head.revision, most, found));
+  std::size_t name_bytes = 0;
   for (const auto& one : found) {
+    name_bytes += one.name.size();
     if (request.prev_kv())
       output_.copy(one, *response.add_prev_kvs());
-    writer_.erase(one.name);
+  }
+  if (const auto count = static_cast<std::size_t>(response.deleted());
+      should_defer(keys_, count, name_bytes)) {
+    defer_deletion(keys_, {writer_.reserve(count), 0, request.key(), request.range_end()});
+  } else {
+    for (const auto& one : found)
+      writer_.erase(one.name);
   }
   response.mutable_header()->set_revision(keys_.head.revision);
 }
 
 bool kv_request::holds(const pb::Compare& compare) const {
   std::vector<key_version> found;
-  if (collect_range(keys_, range_of(compare), newest_revision, all_versions, found) == 0)
+  if (collect_range(keys_, range_of(compare), keys_.head.revision, all_versions, found) == 0)
     return compare.target() != pb::Compare::VALUE && satisfies(compare, {});
   return std::ranges::all_of(found, [&compare](const key_version& one) { return satisfies(compare, one); });
 }

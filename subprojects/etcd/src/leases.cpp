@@ -1,5 +1,6 @@
 #include "etcd/leases.hpp"
 
+#include "etcd/deletion.hpp"
 #include "etcd/limits.hpp"
 #include "etcd/status.hpp"
 #include "util/work_meter.hpp"
@@ -17,6 +18,7 @@ std::vector<std::string> keys_of_lease(const keyspace& keys, std::int64_t id) {
   const auto prefix = encode_lease_id(id);
   std::vector<std::string> out;
   keys.scan(table::lease_keys, prefix, [&](std::string_view key, const msg::object_ref&) {
+    msg::work_meter::spend(key.size() / 16);
     if (key.starts_with(prefix))
       out.emplace_back(key.substr(prefix.size()));
     return key.starts_with(prefix);
@@ -47,11 +49,16 @@ std::int64_t grant_lease(keyspace& keys, std::int64_t id, std::int64_t ttl_s, st
 }
 
 void revoke_lease(keyspace& keys, std::int64_t id) {
-  if (!find_lease(keys, id))
+  const auto lease = find_lease(keys, id);
+  if (!lease)
     throw status(errors::lease_not_found);
   keys.erase(table::leases, encode_lease_id(id));
   --keys.head.leases;
   revision_writer writer(keys);
+  // A large lease must be able to expire, whichever nodes have joined since it grew.
+  if (lease->keys > limits::lease_keys || lease->name_bytes > limits::lease_key_names ||
+      should_defer(keys, lease->keys, lease->name_bytes))
+    return defer_deletion(keys, {writer.reserve(lease->keys), id});
   for (const auto& name : keys_of_lease(keys, id))
     writer.erase(name);
 }

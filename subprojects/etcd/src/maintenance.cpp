@@ -1,5 +1,6 @@
 #include "etcd/maintenance.hpp"
 
+#include "etcd/deletion.hpp"
 #include "etcd/import.hpp"
 #include "etcd/limits.hpp"
 
@@ -46,16 +47,18 @@ void sweep(keyspace& keys, std::size_t most) {
   std::vector<position> superseded;
   position next{head.retained + 1, 0};
   std::size_t scanned = 0;
+  std::size_t name_bytes = 0; // of the index entries that it may erase
   keys.scan(table::history, encode_position(head.swept),
             [&](std::string_view key, const msg::object_ref& record) {
               const auto at = decode_position(key);
               if (at.revision > head.retained)
                 return false;
-              if (superseded.size() >= most || ++scanned > 4 * most) {
+              if (superseded.size() >= most || ++scanned > 4 * most || name_bytes >= limits::mib) {
                 next = at;
                 return false;
               }
               const auto version = decode_version(at, record);
+              name_bytes += version.name.size();
               if (version.previous.revision != 0 && version.previous.revision < head.retained)
                 superseded.push_back(version.previous);
               if (version.is_deletion() && at.revision < head.retained)
@@ -70,10 +73,13 @@ void sweep(keyspace& keys, std::size_t most) {
 void maintenance::run(keyspace& keys, time_point now) {
   auto& head = keys.head;
   head.quota = options_.quota;
+  if (continue_deletion(keys))
+    return;
   watch_import(keys, now);
   if (head.importing != import_state::none)
     return;
   expire_leases(keys, now);
+  hide_unfinished_revision(keys);
   compact(keys, now);
   release_history(head, now);
   if (!keys.batch_is_full())

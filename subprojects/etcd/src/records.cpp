@@ -114,6 +114,22 @@ std::int64_t decode_lease_id(std::string_view bytes) {
   return static_cast<std::int64_t>(read_big_endian(bytes.substr(0, 8)));
 }
 
+std::string encode_deletion(const deferred_deletion& deletion) {
+  msg::byte_buffer bytes;
+  msg::wire_writer(bytes).text(deletion.key);
+  return encode_lease_id(deletion.lease) + text_of(bytes, deletion.range_end);
+}
+
+deferred_deletion decode_deletion(position next, std::string_view bytes) {
+  deferred_deletion out{next, decode_lease_id(bytes)};
+  bytes.remove_prefix(sizeof out.lease);
+  msg::wire_reader in(msg::as_bytes(bytes));
+  out.key = in.text(bytes.size());
+  assert(in.ok());
+  out.range_end = bytes.substr(in.position());
+  return out;
+}
+
 std::string encode_head(const head_record& head) {
   msg::byte_buffer bytes;
   bytes.reserve(usual_header_bytes);

@@ -54,6 +54,7 @@ const store_marks& marks_reader::read(const msg::object_view& view) {
   if (msg::global_record cluster; global && msg::parse_record(global->json, cluster)) {
     marks_.line.cluster = stable_id(cluster.cluster_id);
     marks_.needs_upgrade = cluster.consensus_enabled && cluster.format < log_format;
+    marks_.allows_large = !cluster.consensus_enabled || cluster.format >= large_work_format;
   }
   if (const auto epochs = fence ? msg::parse_fence(fence->json) : std::nullopt) {
     marks_.line.epoch = epochs->now.which.number;

@@ -128,7 +128,7 @@ void validate_key_name(std::string_view name) {
     throw status(errors::empty_key);
   if (name.size() > limits::key_name)
     throw status(code::invalid_argument,
-                 "a key has " + std::to_string(name.size()) + " bytes, and at most 1000 are allowed");
+                 "a key has " + std::to_string(name.size()) + " bytes, and at most 32,768 are allowed");
 }
 
 void validate(const pb::Request& request) {

@@ -18,9 +18,9 @@ void attach_key(keyspace& keys, std::int64_t id, std::string_view name) {
   auto lease = decode_lease(stored->json);
   ++lease.keys;
   lease.name_bytes += name.size();
-  if (lease.keys > limits::lease_keys || lease.name_bytes > limits::lease_key_names)
+  if (!keys.allows_large && (lease.keys > limits::lease_keys || lease.name_bytes > limits::lease_key_names))
     throw status(code::resource_exhausted,
-                 "a lease holds at most 10,000 keys and 1 MiB of key names: grant another lease");
+                 std::string("a lease holds at most 10,000 keys and 1 MiB of key names") + until_upgraded);
   keys.put(table::leases, key, encode_lease(lease));
   keys.put(table::lease_keys, key + std::string(name), {});
 }
@@ -51,6 +51,15 @@ void require_space(const keyspace& keys, std::uint64_t removed, std::uint64_t ad
     throw status(errors::no_space);
 }
 
+/// The current request has deleted the key, but its tombstone follows in a later entry.
+bool awaits_tombstone(const keyspace& keys, std::string_view name, position newest, std::int64_t revision) {
+  return std::ranges::any_of(keys.deferred, [&](const deferred_deletion& one) {
+    msg::work_meter::spend(2);
+    return newest < one.next && revision >= one.next.revision &&
+           key_range{one.key, one.range_end}.contains(name);
+  });
+}
+
 } // namespace
 
 std::optional<key_version> version_at(const keyspace& keys, position from, std::int64_t revision) {
@@ -68,7 +77,9 @@ std::optional<key_version> version_at(const keyspace& keys, position from, std::
 
 std::optional<key_version> current_version(const keyspace& keys, std::string_view name) {
   const auto entry = keys.get(table::keys, name);
-  return entry ? version_at(keys, decode_position(entry->json), newest_revision) : std::nullopt;
+  if (!entry || awaits_tombstone(keys, name, decode_position(entry->json), newest_revision))
+    return std::nullopt;
+  return version_at(keys, decode_position(entry->json), newest_revision);
 }
 
 std::int64_t collect_range(const keyspace& keys, key_range range, std::int64_t revision, std::size_t most,
@@ -78,6 +89,8 @@ std::int64_t collect_range(const keyspace& keys, key_range range, std::int64_t r
     if (!range.contains(name))
       return false;
     const auto newest = decode_position(entry->json);
+    if (!keys.deferred.empty() && awaits_tombstone(keys, name, newest, revision))
+      return true;
     if (newest.revision <= revision && (out.size() >= most || entry_is_deletion(entry->json))) {
       count += entry_is_deletion(entry->json) ? 0 : 1;
     } else if (auto found = version_at(keys, newest, revision)) {
@@ -99,6 +112,8 @@ void append_version(keyspace& keys, key_version next) {
     throw status(errors::disk_full);
   if (const auto entry = keys.get(table::keys, next.name))
     next.previous = decode_position(entry->json);
+  else if (!keys.allows_large && next.name.size() > limits::short_key_name)
+    throw status(code::invalid_argument, std::string("a key may have at most 1000 bytes") + until_upgraded);
   assert(next.previous < next.at);
   const auto before = version_at(keys, next.previous, newest_revision);
   const auto removed = before ? before->cost() : 0;
@@ -121,6 +136,10 @@ void append_version(keyspace& keys, key_version next) {
 
 void revision_writer::put(std::string_view name, std::string_view value, std::int64_t lease,
                           const std::optional<key_version>& current) {
+  if (!current && !keys_.deferred.empty()) { // its deferred tombstone could not follow this version
+    if (const auto entry = keys_.get(table::keys, name); entry && !entry_is_deletion(entry->json))
+      erase(name);
+  }
   append({.create_revision = current ? current->create_revision : next_.revision,
           .version = current ? current->version + 1 : 1,
           .lease = lease,
@@ -130,6 +149,13 @@ void revision_writer::put(std::string_view name, std::string_view value, std::in
 
 void revision_writer::erase(std::string_view name) {
   append({.name = name});
+}
+
+position revision_writer::reserve(std::uint64_t count) {
+  const auto first = next_;
+  keys_.head.revision = next_.revision;
+  next_.ordinal += static_cast<std::uint32_t>(count);
+  return first;
 }
 
 void revision_writer::append(key_version next) {

@@ -72,7 +72,7 @@ std::string defect_of(const watch& wanted, const pb::WatchCreateRequest& request
   if (!wanted.range().is_single() && !wanted.range().is_unbounded() && wanted.key >= wanted.range_end)
     return "mvcc: watcher range is empty";
   if (std::max(wanted.key.size(), wanted.range_end.size()) > limits::key_name + 1)
-    return "holdfast: a key may have at most 1000 bytes";
+    return "holdfast: a key may have at most 32,768 bytes";
   if (request.watch_id() < 0)
     return "holdfast: a watch ID must not be negative";
   return {};
@@ -104,6 +104,10 @@ event_batch read_events(const keyspace& keys, const watch& of, std::int64_t limi
     response.set_canceled(out.cancelled);
   }
   return out;
+}
+
+std::size_t watch_weight(key_range range) {
+  return 1 + (range.key.size() + range.end.size()) / limits::watch_names;
 }
 
 watch_set::watch_set(watch_index& index, std::uint64_t member_id, std::function<void()> wake)
@@ -155,6 +159,7 @@ pb::WatchResponse watch_set::create(const keyspace& keys, const pb::WatchCreateR
     behind_.push_back(id);
     wake_();
   };
+  weight_ += watch_weight(wanted.range());
   watches_.emplace(id, std::move(wanted));
   behind_.push_back(id);
   response.set_watch_id(id);
@@ -166,6 +171,7 @@ void watch_set::erase(std::int64_t id) {
   if (!one.place)
     std::erase(behind_, id);
   index_.remove(one);
+  weight_ -= watch_weight(one.range());
   watches_.erase(id);
 }
 

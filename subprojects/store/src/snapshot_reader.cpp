@@ -2,6 +2,7 @@
 
 #include "store/derived/outline.hpp"
 #include "store/derived/term_index.hpp"
+#include "store/key_limit.hpp"
 #include "store/snapshot_format.hpp"
 #include "store/space/footprint.hpp"
 #include "store/state_hash.hpp"
@@ -128,7 +129,7 @@ bool snapshot_reader::parser::close_table() {
 }
 
 bool snapshot_reader::parser::object(wire_reader& r) {
-  const std::string_view key = r.text(limits.key);
+  const std::string_view key = r.text(msg::key_limit(table_name, limits));
   const msg::revision rev{r.varint()};
   const std::string_view json = r.text(limits.json);
   if (broken(r))

@@ -1,6 +1,7 @@
 #include "store/transaction_codec.hpp"
 
 #include "store/delta/text_delta.hpp"
+#include "store/key_limit.hpp"
 
 #include <algorithm>
 
@@ -21,7 +22,7 @@ bool known(expectation expect) {
 codec_error check_name(const std::string& prefix, const std::string& key, const transaction_limits& limits) {
   if (prefix.empty() || key.empty())
     return codec_error::malformed;
-  if (prefix.size() > limits.prefix || key.size() > limits.key)
+  if (prefix.size() > limits.prefix || key.size() > key_limit(prefix, limits))
     return codec_error::over_limit;
   return codec_error::none;
 }
@@ -110,7 +111,7 @@ std::string name(wire_reader& r, std::size_t limit) {
 precondition read_precondition(wire_reader& r, const transaction_limits& limits) {
   precondition p;
   p.prefix = name(r, limits.prefix);
-  p.key = name(r, limits.key);
+  p.key = name(r, key_limit(p.prefix, limits));
   p.expect = static_cast<expectation>(r.u8());
   if (!known(p.expect))
     r.refuse();
@@ -125,7 +126,7 @@ precondition read_precondition(wire_reader& r, const transaction_limits& limits)
 mutation read_mutation(wire_reader& r, const transaction_limits& limits) {
   mutation m;
   m.prefix = name(r, limits.prefix);
-  m.key = name(r, limits.key);
+  m.key = name(r, key_limit(m.prefix, limits));
   const std::uint8_t what = r.u8();
   if (what == what_put) {
     m.json = std::string{r.text(limits.json)};

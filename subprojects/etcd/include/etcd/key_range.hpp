@@ -1,6 +1,7 @@
 // A key or a range of keys, as etcd's requests give them.
 #pragma once
 
+#include <string>
 #include <string_view>
 
 namespace holdfast::etcd {
@@ -30,6 +31,16 @@ struct key_range {
     return key.substr(0, ends_at_successor ? size + 1 : size);
   }
 };
+
+/// The end of the range of all keys that begin with `prefix`.
+[[nodiscard]] inline std::string prefix_end(std::string prefix) {
+  prefix.erase(prefix.find_last_not_of('\xff') + 1);
+  if (prefix.empty())
+    prefix.push_back('\0');
+  else
+    prefix.back() = static_cast<char>(static_cast<unsigned char>(prefix.back()) + 1);
+  return prefix;
+}
 
 template <class Request>
 [[nodiscard]] key_range range_of(const Request& request) {

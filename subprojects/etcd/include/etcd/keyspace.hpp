@@ -43,8 +43,9 @@ public:
     head_record head;
     std::size_t steps = 0;
     std::size_t bytes = 0;
+    std::size_t deferred = 0;
   };
-  [[nodiscard]] savepoint save() const { return {head, undo_.size(), bytes_}; }
+  [[nodiscard]] savepoint save() const { return {head, undo_.size(), bytes_, deferred.size()}; }
   void roll_back(const savepoint& to);
 
   [[nodiscard]] const change_map& changes(table which) const {
@@ -62,6 +63,9 @@ public:
   /// The store takes only transactions that delete something, so puts and grants are refused.
   bool deletions_only = false;
   space_limits room;
+  bool allows_large = false; ///< every node reads large_work_format
+  std::vector<deferred_deletion>
+      deferred; ///< by the last request, whose later operations must not see their keys
 
 private:
   struct undo_step {

@@ -19,16 +19,18 @@ inline constexpr std::int64_t longest_ttl_s = 9'000'000'000;
 
 inline constexpr std::size_t json_body = 3 * mib;  ///< holds the largest request in base64
 inline constexpr std::size_t response = 128 * mib; ///< it is built in memory
-inline constexpr std::size_t key_name = 1000;      ///< with a lease ID, it is a key of the store
+inline constexpr std::size_t key_name = 32 * kib;  ///< with a lease ID, it is a key of the store
 inline constexpr int txn_depth = 32;               ///< transactions are evaluated by recursion
 inline constexpr int txn_total = 4096;             ///< operations and compares on all levels
 
-// One revision is one log entry.
+// Of one log entry.
 inline constexpr std::size_t entry_mutations = 65'000;
 inline constexpr std::size_t entry_bytes = 7 * mib + 512 * kib;
-// So that the expiry of a lease always fits into an entry.
+// These three apply only before log format 5, where the expiry of a lease must fit into an entry.
+inline constexpr std::size_t short_key_name = 1000;
 inline constexpr std::uint64_t lease_keys = 10'000;
 inline constexpr std::uint64_t lease_key_names = mib;
+
 inline constexpr std::uint64_t leases = 100'000;
 /// Beyond `leases`, so that a user who has leaked them all does not stop the others.
 inline constexpr std::uint64_t reserved_leases = 10'000;
@@ -41,6 +43,9 @@ inline constexpr std::size_t calls = 16'384;
 inline constexpr std::size_t anonymous_calls_per_address = 1024;
 inline constexpr std::size_t anonymous_calls = 2048;
 inline constexpr std::size_t anonymous_request = 16 * kib;
+inline constexpr std::size_t watch_request = 96 * kib; ///< holds two keys in base64
+inline constexpr std::size_t watch_names =
+    2 * kib; ///< a watch counts once more for each such part of its range
 inline constexpr std::size_t watches_per_user = 50'000;
 inline constexpr std::size_t watches = 100'000;
 /// Of large requests in progress, and separately of large responses that have not been sent.

@@ -1,4 +1,4 @@
-// How the etcd keyspace is stored (log format 4). Records are binary; fields are as in util/wire.hpp.
+// How the etcd keyspace is stored (log formats 4 and 5). Records are binary; fields are as in util/wire.hpp.
 //
 //   prefix            key                      record
 //   _etcd_history     position                 varint previous revision, varint previous ordinal, varint create_revision,
@@ -9,6 +9,7 @@
 //   _etcd_lease_keys  lease ID and name        empty
 //   _etcd_state       "head"                   the fields of head_record in order, each a varint
 //   _etcd_state       "port/" and ConsensusID  that member's etcd port, in decimal
+//   _etcd_state       "deleting/" and position lease ID, text first key, and the range's end; format 5, see deletion.hpp
 //
 // A position is a revision in 8 bytes and an ordinal in 4, and a lease ID has 8 bytes. Both are big-endian.
 #pragma once
@@ -25,12 +26,15 @@
 namespace holdfast::etcd {
 
 inline constexpr std::uint32_t log_format = 4;
+/// Adds deferred deletions and names over 1,000 bytes.
+inline constexpr std::uint32_t large_work_format = 5;
 
 enum class table : std::uint8_t { history, keys, leases, lease_keys, state };
 inline constexpr std::array<std::string_view, 5> table_prefixes{"_etcd_history", "_etcd_keys", "_etcd_leases",
                                                                 "_etcd_lease_keys", "_etcd_state"};
 inline constexpr std::string_view head_key = "head";
 inline constexpr std::string_view port_keys = "port/";
+inline constexpr std::string_view deletion_keys = "deleting/";
 
 struct position {
   std::int64_t revision = 0; ///< 0: none
@@ -74,6 +78,16 @@ struct lease_record {
 [[nodiscard]] lease_record decode_lease(std::string_view bytes);
 [[nodiscard]] std::string encode_lease_id(std::int64_t id);
 [[nodiscard]] std::int64_t decode_lease_id(std::string_view bytes);
+
+/// What remains of a deletion that takes several log entries.
+struct deferred_deletion {
+  position next{};        ///< of the next tombstone. Versions from here on are not deleted
+  std::int64_t lease = 0; ///< whose keys it deletes; 0: those of the range
+  std::string key{};
+  std::string range_end{};
+};
+[[nodiscard]] std::string encode_deletion(const deferred_deletion& deletion);
+[[nodiscard]] deferred_deletion decode_deletion(position next, std::string_view bytes);
 
 /// Identifies the events after which acknowledged writes may be missing. See timeline.hpp.
 struct timeline {

@@ -78,6 +78,10 @@ inline constexpr known_error timed_out{code::unavailable, "etcdserver: request t
                                        error_kind::outcome_unknown};
 } // namespace errors
 
+/// Continues the text of a limit that log format 5 lifts.
+inline constexpr const char* until_upgraded =
+    " until all nodes run 0.5.0 and a cluster has run holdfast ha upgrade --finish";
+
 /// How a call ends. Errors are thrown.
 struct status : std::exception {
   status() = default;

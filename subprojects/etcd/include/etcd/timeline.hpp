@@ -14,6 +14,7 @@ struct store_marks {
   timeline line;
   bool failed_over = false;   ///< the pair's current epoch began without a handover
   bool needs_upgrade = false; ///< the cluster's log has an earlier format than log_format
+  bool allows_large = true;   ///< unless it has an earlier one than large_work_format
 };
 
 /// Parses the records only when they have changed.

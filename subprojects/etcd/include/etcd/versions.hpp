@@ -9,7 +9,7 @@
 
 namespace holdfast::etcd {
 
-/// Includes the changes of the request that is being evaluated.
+/// Includes an unfinished revision (deletion.hpp), which clients must not see.
 inline constexpr std::int64_t newest_revision = std::numeric_limits<std::int64_t>::max();
 
 /// What the key whose history ends at `from` was at `revision`. Nothing if it did not exist.
@@ -33,6 +33,8 @@ public:
   void put(std::string_view name, std::string_view value, std::int64_t lease,
            const std::optional<key_version>& current);
   void erase(std::string_view name);
+  /// Leaves room for `count` later tombstones, and returns the position of the first.
+  [[nodiscard]] position reserve(std::uint64_t count);
 
 private:
   void append(key_version next);

@@ -29,6 +29,9 @@ struct event_batch {
 [[nodiscard]] event_batch read_events(const keyspace& keys, const watch& of, std::int64_t limit,
                                       std::uint64_t member_id);
 
+/// What a watch counts against limits::watches.
+[[nodiscard]] std::size_t watch_weight(key_range range);
+
 class watch_set {
 public:
   /// `index` outlives this. `wake` is called when a watch falls behind.
@@ -56,6 +59,8 @@ public:
   [[nodiscard]] std::vector<pb::WatchResponse> progress_notices(const keyspace& keys);
 
   [[nodiscard]] std::size_t size() const { return watches_.size(); }
+  /// The sum of watch_weight().
+  [[nodiscard]] std::size_t weight() const { return weight_; }
 
 private:
   [[nodiscard]] pb::WatchResponse response_for(const keyspace& keys, std::int64_t id) const;
@@ -68,6 +73,7 @@ private:
   std::map<std::int64_t, watch> watches_;
   std::deque<std::int64_t> behind_; ///< IDs, in turn
   std::int64_t next_id_ = 0;
+  std::size_t weight_ = 0;
 };
 
 } // namespace holdfast::etcd
