@@ -4,6 +4,8 @@
 #include "etcd/status.hpp"
 #include "util/work_meter.hpp"
 
+#include <cassert>
+
 namespace holdfast::etcd {
 
 namespace {
@@ -31,23 +33,52 @@ keyspace::keyspace(msg::view_ptr view)
     : head(read_head(*view)), view_(std::move(view)), stored_head_(head),
       head_revision_(head_revision_in(*view_)) {}
 
+void keyspace::continue_after(std::shared_ptr<const keyspace> batch, msg::proposal_id proposal) {
+  assert(!has_changes());
+  head = stored_head_ = batch->head;
+  head_revision_ = msg::provisional_revision(proposal);
+  proposed_.push_back(std::move(batch));
+}
+
+std::shared_ptr<const keyspace> keyspace::into_proposed() && {
+  view_.reset();
+  proposed_.clear();
+  undo_.clear();
+  return std::make_shared<const keyspace>(std::move(*this));
+}
+
 msg::object_ref keyspace::get(table which, std::string_view key) const {
   msg::work_meter::spend(lookup_units);
-  const auto& changed = changes(which);
-  const auto found = changed.find(key);
-  return found != changed.end() ? found->second : view_->get(prefix_of(which), key);
+  for (auto layer = proposed_.size() + 1; layer-- > 0;) {
+    const auto& changed = (layer == proposed_.size() ? *this : *proposed_[layer]).changes(which);
+    if (const auto found = changed.find(key); found != changed.end())
+      return found->second;
+  }
+  return view_->get(prefix_of(which), key);
 }
 
 void keyspace::scan(table which, std::string_view from, const visitor& visit) const {
-  const auto& changed = changes(which);
+  scan_layers(proposed_.size() + 1, which, from, visit);
+}
+
+void keyspace::scan_layers(std::size_t layers, table which, std::string_view from,
+                           const visitor& visit) const {
+  if (layers-- == 0) {
+    return view_->scan(prefix_of(which), from, [&visit](std::string_view key, const msg::object_ref& record) {
+      msg::work_meter::spend(4);
+      return visit(key, record);
+    });
+  }
+  const auto& changed = (layers == proposed_.size() ? *this : *proposed_[layers]).changes(which);
   auto next = changed.lower_bound(from);
+  if (next == changed.end())
+    return scan_layers(layers, which, from, visit);
   bool more = true;
   const auto visit_changed = [&] {
     more = !next->second || visit(next->first, next->second);
     ++next;
   };
-  view_->scan(prefix_of(which), from, [&](std::string_view key, const msg::object_ref& record) {
-    msg::work_meter::spend(4);
+  scan_layers(layers, which, from, [&](std::string_view key, const msg::object_ref& record) {
     while (more && next != changed.end() && next->first < key)
       visit_changed();
     if (more && next != changed.end() && next->first == key)

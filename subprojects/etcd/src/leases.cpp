@@ -121,8 +121,17 @@ void lease_timers::forget(std::int64_t id) {
     queue_.erase({found.mapped(), id});
 }
 
+bool renewal_book::is_unsettled(std::int64_t id) const {
+  return std::ranges::any_of(unsettled_, [id](const auto& batch) { return batch.contains(id); });
+}
+
+void renewal_book::end_batch() {
+  if (!unsettled_.empty())
+    unsettled_.pop_front();
+}
+
 bool renewal_book::note(std::int64_t id, time_point now) {
-  if (unsettled_.contains(id))
+  if (is_unsettled(id))
     return false;
   renewed_[id] = now;
   return true;
@@ -138,14 +147,19 @@ void renewal_book::apply(lease_timers& timers, const keyspace& committed) {
 void renewal_book::begin_batch(lease_timers& timers, const keyspace& committed, time_point horizon) {
   constexpr std::size_t expiries_per_batch = 1024;
   apply(timers, committed);
-  for (const auto id : timers.select_due(horizon, expiries_per_batch))
-    unsettled_.insert(id);
+  auto due = timers.select_due(horizon, expiries_per_batch);
+  // The timers follow an earlier batch only after its commit, so a deadline may belong to a lease that it has replaced.
+  if (std::ranges::any_of(due, [this](std::int64_t id) { return is_unsettled(id); }))
+    due = timers.select_due(horizon, 0);
+  unsettled_.emplace_back(due.begin(), due.end());
 }
 
 void renewal_book::note_proposal(const keyspace& batch, const keyspace& committed) {
+  if (unsettled_.empty())
+    unsettled_.emplace_back();
   for (const auto& [key, record] : batch.changes(table::leases))
     if (!record || !committed.get(table::leases, key))
-      unsettled_.insert(decode_lease_id(key));
+      unsettled_.back().insert(decode_lease_id(key));
 }
 
 std::uint64_t lease_reserve::limit_for(const keyspace& keys, std::string_view user, std::int64_t id) {

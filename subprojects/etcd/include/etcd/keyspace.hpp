@@ -30,6 +30,12 @@ public:
 
   explicit keyspace(msg::view_ptr view);
 
+  /// Continues after a batch that has been proposed, and that the view may have already. Call it for each such batch
+  /// in order, before any change. The transaction then conflicts unless the last of them is applied.
+  void continue_after(std::shared_ptr<const keyspace> batch, msg::proposal_id proposal);
+  /// Only the head and the changes of the result may be read.
+  [[nodiscard]] std::shared_ptr<const keyspace> into_proposed() &&;
+
   [[nodiscard]] const msg::object_view& view() const { return *view_; }
   [[nodiscard]] msg::object_ref get(table which, std::string_view key) const;
   /// In key order, until `visit` returns false. It must not change the keyspace.
@@ -74,8 +80,11 @@ private:
     std::optional<msg::object_ref> before; ///< nothing: it was unchanged
   };
   void change(table which, std::string_view key, msg::object_ref record);
+  /// Scans the view and the first `layers` of: the proposed batches, then the changes of this one.
+  void scan_layers(std::size_t layers, table which, std::string_view from, const visitor& visit) const;
 
   msg::view_ptr view_;
+  std::vector<std::shared_ptr<const keyspace>> proposed_; ///< oldest first
   head_record stored_head_;
   msg::revision head_revision_; ///< 0: there is no head
   std::array<change_map, table_prefixes.size()> changes_;

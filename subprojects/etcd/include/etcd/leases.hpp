@@ -8,6 +8,7 @@
 #include "etcd/versions.hpp"
 
 #include <chrono>
+#include <deque>
 #include <set>
 #include <unordered_map>
 
@@ -35,6 +36,8 @@ public:
   void follow(const keyspace& committed, time_point now);
   /// Tells the next follow() of a grant, which it cannot see if the same batch has revoked a lease with that ID.
   void note_grant(std::int64_t id) { granted_.insert(id); }
+  /// Takes those notes back, to be given again when their batch has been committed.
+  [[nodiscard]] std::set<std::int64_t> take_grants() { return std::exchange(granted_, {}); }
   void forget(std::int64_t id);
 
   /// Nothing if it is not counted yet.
@@ -52,11 +55,11 @@ private:
   std::pair<time_point, std::int64_t> last_selected_{time_point::max(), 0};
 };
 
-/// Takes renewals while a batch is evaluated, perhaps on another thread, or committed. No batch expires a lease within its
+/// Takes renewals while batches are evaluated, perhaps on another thread, or committed. No batch expires a lease within its
 /// TTL after note() has returned true.
 class renewal_book {
 public:
-  /// False if the current batch may create or end the lease. A later batch must then judge the renewal.
+  /// False if an open batch may create or end the lease. A later batch must then judge the renewal.
   [[nodiscard]] bool note(std::int64_t id, time_point now);
   /// Passes the noted renewals on.
   void apply(lease_timers& timers, const keyspace& committed);
@@ -65,11 +68,17 @@ public:
   void begin_batch(lease_timers& timers, const keyspace& committed, time_point horizon);
   /// Call it before `batch` is proposed, because another member may show its changes before this one does.
   void note_proposal(const keyspace& batch, const keyspace& committed);
-  void end_batch() { unsettled_.clear(); }
+  void note_grants(const std::set<std::int64_t>& ids) { unsettled_.back().insert(ids.begin(), ids.end()); }
+  /// The oldest open batch has been committed or has failed.
+  void end_batch();
+  /// Only the oldest `count` of the open batches have been proposed.
+  void keep_batches(std::size_t count) { unsettled_.resize(count); }
 
 private:
+  [[nodiscard]] bool is_unsettled(std::int64_t id) const;
+
   std::map<std::int64_t, time_point> renewed_;
-  std::set<std::int64_t> unsettled_;
+  std::deque<std::set<std::int64_t>> unsettled_; ///< for each open batch, oldest first
 };
 
 /// Shares limits::reserved_leases among users. Leases have no stored owner, so each active member counts its own grants.

@@ -1,19 +1,13 @@
 #include "objects/proposed/proposed_writes.hpp"
 
 #include "store/cluster_records.hpp"
+#include "store/proposal_ids.hpp"
 
 #include <algorithm>
-#include <atomic>
 #include <utility>
 
 namespace holdfast::api {
 namespace {
-
-/// Of the process, for consensus outlives a restart of the API.
-msg::proposal_id fresh_proposal_id() {
-  static std::atomic<msg::proposal_id> last{0};
-  return ++last;
-}
 
 /// `replay` seals what changes secrets or the cluster's settings, and may propose it later and more than once.
 bool worth_showing(const msg::transaction& tx) {
@@ -110,7 +104,7 @@ proposed_write_ptr proposed_writes::add(msg::transaction tx, plan_basis basis) {
     shown.source.write->followers.push_back(write);
   }
   basis = {}; // so the table is changed in place, unless another plan holds it
-  tx.proposal = worth_showing(tx) ? fresh_proposal_id() : 0;
+  tx.proposal = worth_showing(tx) ? msg::fresh_proposal_id() : 0;
   write->tx = std::make_shared<const msg::transaction>(std::move(tx));
   if (write->tx->proposal == 0)
     return write;
