@@ -57,6 +57,7 @@ void watch_index::release_all() {
 }
 
 bool watch_index::advance(const keyspace& keys, std::size_t most) {
+  constexpr std::uint32_t large_revision = 16'384; // events
   const auto& head = keys.head;
   if (head.cluster_id != cluster_id_ || revision_ + 1 < head.retained) {
     release_all(); // their owners find out what they have missed
@@ -70,6 +71,10 @@ bool watch_index::advance(const keyspace& keys, std::size_t most) {
                 const auto at = decode_position(key);
                 if (at.revision > head.revision || (most == 0 && at.ordinal == 0)) {
                   reached = std::min(reached, at.revision - 1);
+                  return false;
+                }
+                if (at.ordinal >= large_revision) { // the owners read it on a worker thread
+                  release_all();
                   return false;
                 }
                 most -= most > 0 ? 1 : 0;

@@ -27,40 +27,61 @@ std::optional<key_version> previous_for(const keyspace& keys, const watch& of, c
   return version_at(keys, version.previous, version.at.revision - 1);
 }
 
+/// Visits the events of the watch's range as history_index::scan() does. The index pays only if most events are others'.
+void scan_events(const keyspace& keys, const watch& of, history_index* shared,
+                 const history_index::visitor& visit) {
+  constexpr std::size_t skipped_directly = 64;
+  std::size_t skipped = 0;
+  std::optional<position> rest;
+  keys.scan(table::history, encode_position({of.next, 0}),
+            [&](std::string_view key, const msg::object_ref& record) {
+              const auto at = decode_position(key);
+              if (of.range().contains(decode_version(at, record).name))
+                return visit(at, record);
+              if (shared != nullptr && ++skipped > skipped_directly)
+                rest = at;
+              return !rest && visit(at, nullptr);
+            });
+  if (shared != nullptr && rest)
+    shared->scan(keys, of.range(), *rest, visit);
+}
+
 /// Returns the first revision that it has not read.
-std::int64_t collect_events(const keyspace& keys, const watch& of, std::int64_t limit,
+std::int64_t collect_events(const keyspace& keys, const watch& of, std::int64_t limit, history_index* shared,
                             std::vector<pb::WatchResponse>& responses) {
   response_writer output;
   std::size_t scanned = 0;
   std::size_t in_earlier_fragments = 0;
   auto next = std::max(of.next, limit + 1);
-  keys.scan(table::history, encode_position({of.next, 0}),
-            [&](std::string_view key, const msg::object_ref& record) {
-              const auto at = decode_position(key);
-              const bool enough = output.bytes() >= usual_response_bytes || ++scanned > usual_scanned_events;
-              if (at.revision > limit || (enough && at.ordinal == 0)) {
-                next = std::min(next, at.revision);
-                return false;
-              }
-              const auto version = decode_version(at, record);
-              if (!of.range().contains(version.name) || !(version.is_deletion() ? of.deletions : of.puts))
-                return true;
-              const auto before = previous_for(keys, of, version);
-              const auto size = version.cost() + (before ? before->cost() : 0);
-              if (responses.empty()) {
-                responses.emplace_back();
-              } else if (of.fragment && output.bytes() - in_earlier_fragments + size > limits::request) {
-                in_earlier_fragments = output.bytes();
-                responses.back().set_fragment(true);
-                responses.emplace_back();
-              }
-              auto& event = *responses.back().add_events();
-              event.set_type(version.is_deletion() ? pb::Event::DELETE : pb::Event::PUT);
-              output.copy(version, *event.mutable_kv());
-              if (before)
-                output.copy(*before, *event.mutable_prev_kv());
-              return true;
-            });
+  auto begun = of.next; // this revision is read to its end
+  scan_events(keys, of, shared, [&](position at, const msg::object_ref& record) {
+    const bool enough = output.bytes() >= usual_response_bytes || ++scanned > usual_scanned_events;
+    if (at.revision > limit || (enough && at.revision > begun)) {
+      next = std::min(next, at.revision);
+      return false;
+    }
+    if (!record)
+      return true;
+    begun = at.revision;
+    const auto version = decode_version(at, record);
+    if (!(version.is_deletion() ? of.deletions : of.puts))
+      return true;
+    const auto before = previous_for(keys, of, version);
+    const auto size = version.cost() + (before ? before->cost() : 0);
+    if (responses.empty()) {
+      responses.emplace_back();
+    } else if (of.fragment && output.bytes() - in_earlier_fragments + size > limits::request) {
+      in_earlier_fragments = output.bytes();
+      responses.back().set_fragment(true);
+      responses.emplace_back();
+    }
+    auto& event = *responses.back().add_events();
+    event.set_type(version.is_deletion() ? pb::Event::DELETE : pb::Event::PUT);
+    output.copy(version, *event.mutable_kv());
+    if (before)
+      output.copy(*before, *event.mutable_prev_kv());
+    return true;
+  });
   return next;
 }
 
@@ -80,7 +101,8 @@ std::string defect_of(const watch& wanted, const pb::WatchCreateRequest& request
 
 } // namespace
 
-event_batch read_events(const keyspace& keys, const watch& of, std::int64_t limit, std::uint64_t member_id) {
+event_batch read_events(const keyspace& keys, const watch& of, std::int64_t limit, std::uint64_t member_id,
+                        history_index* shared) {
   const auto& head = keys.head;
   assert(limit <= head.revision);
   event_batch out;
@@ -89,7 +111,7 @@ event_batch read_events(const keyspace& keys, const watch& of, std::int64_t limi
     out.responses.emplace_back().set_compact_revision(std::max<std::int64_t>(head.compacted, 1));
   } else {
     try {
-      out.next = collect_events(keys, of, limit, out.responses);
+      out.next = collect_events(keys, of, limit, shared, out.responses);
     } catch (const status& too_large) {
       out.cancelled = true;
       out.responses.assign(1, {});

@@ -22,6 +22,9 @@ struct space_limits {
   std::uint64_t history = none;
 };
 
+/// Keyspaces with the same one agree on every revision that both have.
+using history_id = std::pair<std::uint64_t, std::uint64_t>;
+
 class keyspace {
 public:
   using visitor = std::function<bool(std::string_view key, const msg::object_ref& record)>;
@@ -37,6 +40,7 @@ public:
   [[nodiscard]] std::shared_ptr<const keyspace> into_proposed() &&;
 
   [[nodiscard]] const msg::object_view& view() const { return *view_; }
+  [[nodiscard]] history_id history() const { return {head.cluster_id, view_->lineage()}; }
   [[nodiscard]] msg::object_ref get(table which, std::string_view key) const;
   /// In key order, until `visit` returns false. It must not change the keyspace.
   void scan(table which, std::string_view from, const visitor& visit) const;

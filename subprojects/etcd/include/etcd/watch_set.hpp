@@ -2,6 +2,7 @@
 #pragma once
 
 #include "etcd/access.hpp"
+#include "etcd/history_index.hpp"
 #include "etcd/watch_index.hpp"
 
 #include <deque>
@@ -27,7 +28,7 @@ struct event_batch {
 };
 /// The next events of a watch that is behind, in whole revisions up to `limit`. Changes nothing; any thread.
 [[nodiscard]] event_batch read_events(const keyspace& keys, const watch& of, std::int64_t limit,
-                                      std::uint64_t member_id);
+                                      std::uint64_t member_id, history_index* shared = nullptr);
 
 /// What a watch counts against limits::watches.
 [[nodiscard]] std::size_t watch_weight(key_range range);
