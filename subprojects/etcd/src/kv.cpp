@@ -80,26 +80,28 @@ bool satisfies(const pb::Compare& compare, const key_version& one) {
   }
 }
 
-} // namespace
-
-void kv_request::require_revision(std::int64_t revision) const {
-  if (revision > keys_.head.revision)
+void require_revision(const keyspace& keys, std::int64_t revision) {
+  if (revision > keys.head.revision)
     throw status(errors::future_revision);
-  if (revision > 0 && revision < keys_.head.compacted)
+  if (revision > 0 && revision < keys.head.compacted)
     throw status(errors::compacted);
 }
+
+} // namespace
 
 void kv_request::require_lease(std::int64_t id) const {
   if (id != 0 && !keys_.get(table::leases, encode_lease_id(id)))
     throw status(errors::lease_not_found);
 }
 
-void kv_request::range(const pb::RangeRequest& request, pb::RangeResponse& response) {
-  require_revision(request.revision());
-  std::vector<key_version> found;
-  response.set_count(collect_range(keys_, range_of(request),
-                                   request.revision() > 0 ? request.revision() : keys_.head.revision,
-                                   candidates_of(request), found));
+range_result select_range(const keyspace& keys, const pb::RangeRequest& request, count_cache* counts) {
+  require_revision(keys, request.revision());
+  range_result out;
+  auto& found = out.found;
+  const auto revision = request.revision() > 0 ? request.revision() : keys.head.revision;
+  out.count = counts != nullptr
+                  ? counts->collect(keys, range_of(request), revision, candidates_of(request), found)
+                  : collect_range(keys, range_of(request), revision, candidates_of(request), found);
   std::erase_if(found, [&request](const key_version& one) { return !passes_filters(request, one); });
   const bool descends = request.sort_order() == pb::RangeRequest::DESCEND;
   if (descends || request.sort_target() != pb::RangeRequest::KEY) {
@@ -109,9 +111,16 @@ void kv_request::range(const pb::RangeRequest& request, pb::RangeResponse& respo
   }
   if (request.limit() > 0 && std::ssize(found) > request.limit()) {
     found.resize(static_cast<std::size_t>(request.limit()));
-    response.set_more(true);
+    out.more = true;
   }
-  for (const auto& one : found)
+  return out;
+}
+
+void kv_request::range(const pb::RangeRequest& request, pb::RangeResponse& response) {
+  const auto result = select_range(keys_, request);
+  response.set_count(result.count);
+  response.set_more(result.more);
+  for (const auto& one : result.found)
     output_.copy(one, *response.add_kvs(), !request.keys_only());
   response.mutable_header()->set_revision(keys_.head.revision);
 }
@@ -198,7 +207,7 @@ void kv_request::txn(const pb::TxnRequest& request, pb::TxnResponse& response) {
     require_lease(wanted.lease());
   }
   for (const auto* operation : selected)
-    require_revision(operation->request_range().revision());
+    require_revision(keys_, operation->request_range().revision());
   run_branch(request, response);
   response.mutable_header()->set_revision(keys_.head.revision);
 }

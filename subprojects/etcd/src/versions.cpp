@@ -83,10 +83,10 @@ std::optional<key_version> current_version(const keyspace& keys, std::string_vie
 }
 
 std::int64_t collect_range(const keyspace& keys, key_range range, std::int64_t revision, std::size_t most,
-                           std::vector<key_version>& out) {
+                           std::vector<key_version>& out, bool counts_rest) {
   std::int64_t count = 0;
   const auto visit = [&](std::string_view name, const msg::object_ref& entry) {
-    if (!range.contains(name))
+    if (!range.contains(name) || (!counts_rest && out.size() >= most))
       return false;
     const auto newest = decode_position(entry->json);
     if (!keys.deferred.empty() && awaits_tombstone(keys, name, newest, revision))

@@ -2,11 +2,20 @@
 // Errors are thrown as status; the caller undoes the changes.
 #pragma once
 
-#include "etcd/versions.hpp"
+#include "etcd/count_cache.hpp"
 
 #include <unordered_set>
 
 namespace holdfast::etcd {
+
+struct range_result {
+  std::vector<key_version> found;
+  std::int64_t count = 0;
+  bool more = false;
+};
+/// Copies no value. `counts` must be null if `keys` has changes.
+[[nodiscard]] range_result select_range(const keyspace& keys, const pb::RangeRequest& request,
+                                        count_cache* counts = nullptr);
 
 class kv_request {
 public:
@@ -26,7 +35,6 @@ private:
   void choose_branches(const pb::TxnRequest& request, std::vector<const pb::RequestOp*>& selected);
   [[nodiscard]] const operation_list& branch_of(const pb::TxnRequest& request) const;
   void run_branch(const pb::TxnRequest& request, pb::TxnResponse& response);
-  void require_revision(std::int64_t revision) const;
   void require_lease(std::int64_t id) const;
 
   keyspace& keys_;

@@ -18,8 +18,9 @@ inline constexpr std::int64_t newest_revision = std::numeric_limits<std::int64_t
 [[nodiscard]] std::optional<key_version> current_version(const keyspace& keys, std::string_view name);
 
 /// Returns the number of keys in the range at `revision`, and appends the first `most` of them.
+/// Without `counts_rest` it stops there.
 std::int64_t collect_range(const keyspace& keys, key_range range, std::int64_t revision, std::size_t most,
-                           std::vector<key_version>& out);
+                           std::vector<key_version>& out, bool counts_rest = true);
 
 /// Stores `next`, whose `previous` this sets. Its lease must exist. Throws status at the quota or a lease's limit.
 void append_version(keyspace& keys, key_version next);
