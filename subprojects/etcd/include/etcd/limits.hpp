@@ -18,7 +18,7 @@ inline constexpr std::int64_t shortest_ttl_s = 2;
 inline constexpr std::int64_t longest_ttl_s = 9'000'000'000;
 
 inline constexpr std::size_t json_body = 3 * mib;  ///< holds the largest request in base64
-inline constexpr std::size_t response = 128 * mib; ///< it is built in memory
+inline constexpr std::size_t response = 512 * mib; ///< it is built in memory
 inline constexpr std::size_t key_name = 32 * kib;  ///< with a lease ID, it is a key of the store
 inline constexpr int txn_depth = 32;               ///< transactions are evaluated by recursion
 inline constexpr int txn_total = 4096;             ///< operations and compares on all levels
