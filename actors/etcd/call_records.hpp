@@ -1,7 +1,7 @@
 // What traces and the audit trail record of a call: keys, and never values. Event loop only.
 #pragma once
 
-#include "actors/etcd/call_queue.hpp"
+#include "actors/etcd/writes/call_queue.hpp"
 
 namespace holdfast::etcd {
 

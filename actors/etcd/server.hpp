@@ -1,9 +1,9 @@
 // One run of the etcd actor: it logs calls in and hands them to the part that answers them. Event loop only.
 #pragma once
 
-#include "actors/etcd/forwarder.hpp"
-#include "actors/etcd/sequencer.hpp"
 #include "actors/etcd/watch_service.hpp"
+#include "actors/etcd/writes/forwarder.hpp"
+#include "actors/etcd/writes/sequencer.hpp"
 #include "actors/runtime/inspection/actor_state.hpp"
 #include "etcd/validate.hpp"
 

@@ -7,8 +7,8 @@
 // Lease renewals change nothing in the keyspace, so a second task answers them without waiting for a batch. Event loop only.
 #pragma once
 
-#include "actors/etcd/call_queue.hpp"
 #include "actors/etcd/context.hpp"
+#include "actors/etcd/writes/call_queue.hpp"
 #include "actors/serving/expiry_horizon.hpp"
 #include "etcd/maintenance.hpp"
 

@@ -5,8 +5,8 @@
 // certificate. A call that may have been done is never sent again. Event loop only.
 #pragma once
 
-#include "actors/etcd/call_queue.hpp"
 #include "actors/etcd/context.hpp"
+#include "actors/etcd/writes/call_queue.hpp"
 #include "net/http/http_client.hpp"
 
 #include <list>

@@ -1,4 +1,4 @@
-#include "actors/etcd/sequencer.hpp"
+#include "actors/etcd/writes/sequencer.hpp"
 
 #include "actors/audit/trail.hpp"
 #include "actors/etcd/call_records.hpp"

@@ -1,4 +1,4 @@
-#include "actors/etcd/forwarder.hpp"
+#include "actors/etcd/writes/forwarder.hpp"
 
 #include "actors/etcd/call_records.hpp"
 #include "actors/etcd/etcd_actor.hpp"

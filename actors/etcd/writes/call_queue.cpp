@@ -1,4 +1,4 @@
-#include "actors/etcd/call_queue.hpp"
+#include "actors/etcd/writes/call_queue.hpp"
 
 #include "actors/etcd/keyspace_source.hpp"
 #include "actors/runtime/inspection/waits.hpp"
