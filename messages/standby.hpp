@@ -43,6 +43,7 @@ struct stream_offer {
       public_key; ///< base64, of the certificate that he showed; empty: none. A registered standby is known by it
   /// Called once, on the event loop, when the stream has ended. The request lives until then.
   std::function<void()> ended;
+  bool reports_capacity = false; ///< as nodes do since release 0.5.0
 };
 using stream_offer_ptr = std::shared_ptr<const stream_offer>;
 

@@ -18,9 +18,9 @@ runtime::task compute_on(api::work_pool& workers, const api::work_terms& terms, 
 inline const api::work_terms urgent_work{.unlimited = true, .foreground = true};
 
 struct context {
-  context(etcd_parts from, std::shared_ptr<client_budgets> shared_budgets, task_starter start_task)
-      : parts(std::move(from)), budgets(std::move(shared_budgets)),
-        source(*parts.store, role, std::move(start_task)) {}
+  context(etcd_parts from, std::shared_ptr<client_budgets> shared_budgets, task_starter starter)
+      : parts(std::move(from)), budgets(std::move(shared_budgets)), start_task(std::move(starter)),
+        source(*parts.store, role, start_task) {}
 
   /// For work that a write may wait for.
   runtime::task compute(const std::string& user, const std::function<void()>& work) {
@@ -37,6 +37,7 @@ struct context {
 
   const etcd_parts parts;
   const std::shared_ptr<client_budgets> budgets; ///< calls may outlive the actor
+  const task_starter start_task;
   member_role role{parts};
   keyspace_source source;
   account_cache accounts;

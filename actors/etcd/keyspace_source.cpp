@@ -58,7 +58,7 @@ boost::asio::awaitable<state_ptr> keyspace_source::confirmed(runtime::clock::tim
     co_return state;
   if (!next_round_) {
     next_round_ = std::make_shared<read_round>();
-    start_task_(run_round(next_round_));
+    start_task_("read round", run_round(next_round_));
   }
   const auto round = next_round_;
   const runtime::waiting_for waiting("a confirmed read", "etcd", {}, {}, "read round");
@@ -96,6 +96,20 @@ boost::asio::awaitable<state_ptr> keyspace_source::read(msg::consistency how,
     state.reset();
     co_await changes.changed(seen, std::min(deadline, now + std::chrono::milliseconds(25)));
   }
+}
+
+boost::asio::awaitable<state_ptr> keyspace_source::reached(std::uint64_t cluster_id, std::int64_t revision,
+                                                           std::chrono::seconds patience) {
+  const auto deadline = runtime::clock::now() + patience;
+  while (runtime::clock::now() < deadline) {
+    const auto seen = changes.version();
+    auto state = co_await applied();
+    if (state && state->keys.head.cluster_id == cluster_id && state->keys.head.revision >= revision)
+      co_return state;
+    state.reset();
+    co_await changes.changed(seen, runtime::clock::now() + std::chrono::milliseconds(100));
+  }
+  co_return nullptr;
 }
 
 } // namespace holdfast::etcd

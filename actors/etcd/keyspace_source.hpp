@@ -9,6 +9,8 @@ namespace holdfast::etcd {
 
 /// How long a call waits for an active member before it is refused. etcdctl gives up after 5 s, and should hear why.
 inline constexpr std::chrono::seconds call_patience{4};
+/// How long a call waits for the entries of its deferred deletion. After that its outcome is reported as unknown.
+inline constexpr std::chrono::seconds deletion_patience{60};
 
 /// One view of the store.
 struct store_state {
@@ -23,7 +25,7 @@ struct store_state {
 using state_ptr = std::shared_ptr<const store_state>;
 
 /// Starts a task of the actor, and keeps the actor's parts alive until it has ended.
-using task_starter = std::function<void(runtime::task)>;
+using task_starter = std::function<void(runtime::label name, runtime::task work)>;
 
 class keyspace_source {
 public:
@@ -42,6 +44,9 @@ public:
   /// A keyspace that may be served, and is not older than any that this member's clients have seen. Throws status.
   boost::asio::awaitable<state_ptr> read(msg::consistency how,
                                          std::chrono::milliseconds patience = call_patience);
+  /// What this member has applied, once it has that revision. Null if that takes longer than `patience`.
+  boost::asio::awaitable<state_ptr> reached(std::uint64_t cluster_id, std::int64_t revision,
+                                            std::chrono::seconds patience);
 
   runtime::watched_value<bool> changes;
 

@@ -11,8 +11,6 @@ namespace holdfast::etcd {
 
 namespace {
 
-constexpr int batches_in_flight = 2; ///< for each lane
-
 /// True if it was not the actor's end.
 bool log_task_failure(const std::exception_ptr& thrown) {
   try {
@@ -47,7 +45,7 @@ server::server(etcd_parts parts, std::shared_ptr<client_budgets> budgets,
                std::shared_ptr<runtime::task_scope> tasks, std::function<void()> on_failure)
     : tasks_(std::move(tasks)), executor_(tasks_->executor()), on_failure_(std::move(on_failure)),
       shared_(std::move(parts), std::move(budgets),
-              [this](runtime::task work) { start_background("read round", std::move(work)); }) {}
+              [this](runtime::label name, runtime::task work) { start_background(name, std::move(work)); }) {}
 
 void server::open() {
   start_background("cluster role", follow_role(*shared_.parts.node.routing));
@@ -55,8 +53,7 @@ void server::open() {
   start_background("sequencer", sequencer_.run());
   start_background("lease renewals", sequencer_.renew_leases());
   for (const auto lane : call_lanes)
-    for (int flight = 0; flight < batches_in_flight; ++flight)
-      start_background("forwarder", forwarder_.send_batches(lane));
+    start_background("forwarder", forwarder_.send_batches(lane));
   start_background("forwarder timeouts", forwarder_.cancel_late_batches());
   start_background("watch events", watches_.follow_store());
   start_background("port announcement", announce());

@@ -156,7 +156,7 @@ runtime::task server::serve_keyspace(const rpc_ptr& call, const account& who) {
 runtime::task server::serve_read(rpc& call, const pb::Request& request, request_class kind) {
   // A standby applies a write before the active node does, so its clients may know of it already.
   if (kind == request_class::linearizable_read && shared_.role.is_paired())
-    co_await sequencer_.await_write();
+    co_await sequencer_.await_writes();
   const auto state = co_await shared_.source.read(consistency_for(kind));
   const auto who = shared_.accounts.identify(*state, call.credentials);
   const caller from{*who, shared_.role.member_id()};

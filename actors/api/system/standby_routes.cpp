@@ -193,7 +193,8 @@ awaitable<void> serve_log(request_context& ctx, system_services& with) {
   offer.principal = ctx.who ? ctx.who->name() : head.peer_node;
   offer.public_key = head.peer_key.empty() ? std::string() : net::to_base64(head.peer_key);
   offer.ended = [ended, dropped = std::move(dropped)] { *ended = true; };
-  if (!head.header("x-holdfast-capacity").empty()) {
+  offer.reports_capacity = !head.header("x-holdfast-capacity").empty();
+  if (offer.reports_capacity) {
     const msg::stream_frame invitation = msg::stream::capacity{};
     co_await offer.socket->send(invitation);
   }

@@ -77,13 +77,13 @@ void call_queue::refuse(queued_call& call) const {
 runtime::task call_queue::wait_for(call_ptr call) const {
   using stage = queued_call::stage;
   const auto first_look = call->arrived + call_patience;
-  const auto outcome_deadline = call->arrived + 3 * call_patience;
   const auto* local_task = call->lane == call_lane::renewal ? "lease renewals" : "sequencer";
   const runtime::waiting_for waiting(role_.has_leader() ? "its batch" : "an active member",
                                      role_.has_leader() ? "etcd" : "consensus", {}, {},
                                      role_.is_active() ? local_task : "forwarder");
   while (call->progress != stage::done) {
     const auto now = runtime::clock::now();
+    const auto outcome_deadline = call->arrived + (call->is_deleting ? deletion_patience : 3 * call_patience);
     const auto deadline = now < first_look ? first_look : deadline_of(*call);
     if (call->progress == stage::queued && now >= deadline) {
       refuse(*call);

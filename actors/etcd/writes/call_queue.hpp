@@ -35,6 +35,7 @@ struct queued_call {
   share under_way; ///< counts it for its user
   runtime::clock::time_point arrived{};
   std::int64_t planned_ns = 0;        ///< when it was last evaluated or forwarded, by the steady clock
+  bool is_deleting = false;           ///< it has committed, and waits for the rest of its deletion
   bool changed_keys = false;          ///< in its last evaluation
   std::vector<audit::change> audited; ///< the same; empty without --audit-writes
   runtime::watched_value<bool> changes;

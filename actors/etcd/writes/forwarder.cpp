@@ -102,6 +102,7 @@ std::optional<net::http_url> forwarder::prepare() {
 
 runtime::task forwarder::send_batches(call_lane lane) {
   auto& arrivals = queue_.arrivals(lane);
+  auto& own = lanes_.at(static_cast<std::size_t>(lane));
   for (;;) {
     const auto seen = arrivals.version();
     if (shared_.role.is_active()) {
@@ -109,24 +110,32 @@ runtime::task forwarder::send_batches(call_lane lane) {
                                             runtime::clock::time_point::max());
     } else if (queue_.empty(lane)) {
       co_await arrivals.changed(seen, runtime::clock::time_point::max());
-    } else {
-      const auto role_seen = shared_.role.changes.version();
-      auto batch = take_batch(lane);
-      bool sent = false;
-      try {
-        sent = co_await send(batch);
-      } catch (const std::bad_alloc&) {
-        queue_.fail_unknown(batch);
-      }
-      batch.clear();
-      if (sent)
-        continue;
+    } else if (std::exchange(own.refused, false)) {
       const runtime::waiting_for waiting("a response other than a refusal",
                                          shared_.role.has_leader() ? "etcd" : "consensus",
                                          shared_.role.active_id());
-      co_await shared_.role.changes.changed(role_seen, runtime::clock::now() + 25ms);
+      co_await shared_.role.changes.changed(shared_.role.changes.version(), runtime::clock::now() + 25ms);
+    } else if (runtime::clock::now() < own.pacer.ready_at()) {
+      co_await own.ends.changed(own.ends.version(), own.pacer.ready_at());
+    } else {
+      own.pacer.begin(runtime::clock::now());
+      shared_.start_task("forwarder", forward(own, take_batch(lane)));
     }
   }
+}
+
+runtime::task forwarder::forward(lane_state& lane, std::vector<call_ptr> batch) {
+  const auto began = runtime::clock::now();
+  const auto role_seen = shared_.role.changes.version();
+  bool sent = false;
+  try {
+    sent = co_await send(batch);
+  } catch (const std::bad_alloc&) {
+    queue_.fail_unknown(batch);
+  }
+  lane.refused = lane.refused || (!sent && shared_.role.changes.version() == role_seen);
+  lane.pacer.end(runtime::clock::now() - began);
+  lane.ends.set(true);
 }
 
 awaitable<bool> forwarder::send(const std::vector<call_ptr>& batch) {

@@ -6,6 +6,7 @@
 #pragma once
 
 #include "actors/etcd/context.hpp"
+#include "actors/etcd/writes/batch_pacer.hpp"
 #include "actors/etcd/writes/call_queue.hpp"
 #include "net/http/http_client.hpp"
 
@@ -20,7 +21,7 @@ public:
   forwarder(context& shared, call_queue& queue, boost::asio::any_io_executor loop)
       : shared_(shared), queue_(queue), loop_(std::move(loop)) {}
 
-  /// These two run as long as the actor. Each send_batches() has one batch in flight.
+  /// These two run as long as the actor.
   runtime::task send_batches(call_lane lane);
   runtime::task cancel_late_batches();
 
@@ -35,6 +36,13 @@ private:
     std::optional<runtime::clock::time_point> replaced_at{};
   };
 
+  struct lane_state {
+    batch_pacer pacer{2};
+    bool refused = false; ///< the next batch waits a moment
+    runtime::watched_value<bool> ends;
+  };
+
+  runtime::task forward(lane_state& lane, std::vector<call_ptr> batch);
   [[nodiscard]] std::vector<call_ptr> take_batch(call_lane lane);
   [[nodiscard]] std::optional<net::http_url> prepare();
   /// False if the calls should wait before they are sent again.
@@ -50,6 +58,7 @@ private:
   std::unique_ptr<net::http_client> client_;
   std::shared_ptr<const net::peer_credentials> credentials_; ///< what client_ trusts in a cluster
   std::string fingerprint_;                                  ///< and in a pair
+  std::array<lane_state, call_lanes.size()> lanes_;
   std::list<flight> flights_;
   std::string key_;
   std::array<msg::revision, 4> key_valid_for_{};

@@ -4,7 +4,10 @@
 #include "actors/etcd/call_records.hpp"
 #include "actors/etcd/plantable.hpp"
 #include "actors/etcd/space_share.hpp"
+#include "actors/runtime/shared/space_tracker.hpp"
+#include "etcd/deletion.hpp"
 #include "etcd/execute.hpp"
+#include "store/cluster_records.hpp"
 #include "util/log_line.hpp"
 #include "util/wall_clock.hpp"
 
@@ -37,45 +40,83 @@ std::int64_t ttl_in(const store_state& state, std::int64_t lease) {
 runtime::task sequencer::run() {
   for (;;) {
     const auto seen = queue_.changes.version();
+    retire_batches();
+    const auto now = runtime::clock::now();
+    const auto ready_at = draining_ && pipeline_.size() > 0 ? time_point::max() : pipeline_.ready_at();
     if (!shared_.role.is_active()) {
       maintenance_.reset();
-      co_await queue_.changes.changed(seen, runtime::clock::time_point::max());
-      continue;
-    }
-    auto state = co_await shared_.source.applied();
-    auto result = outcome::idle;
-    if (state)
-      result = co_await step(state);
-    state = nullptr;
-    if (result == outcome::committed) {
-      co_await yield(); // the responses leave, and more calls arrive
-    } else if (result == outcome::failed) {
+      co_await queue_.changes.changed(seen, time_point::max());
+    } else if (now < ready_at && queue_.empty(call_lane::light) && queue_.empty(call_lane::bulk)) {
+      co_await queue_.changes.changed(seen, now + idle_interval);
+    } else if (now < ready_at) {
+      co_await pipeline_.ends.changed(pipeline_.ends.version(), std::min(ready_at, now + idle_interval));
+    } else if (std::exchange(draining_, false)) {
       co_await runtime::sleep_for(retry_pause);
+      continue;
     } else {
-      const auto now = runtime::clock::now();
+      const auto result = co_await step();
+      draining_ = result == outcome::failed;
       const auto due = maintenance_ ? maintenance_->timers.next() : now + idle_interval;
-      co_await queue_.changes.changed(seen, std::clamp(due, now + retry_pause, now + idle_interval));
+      if (result == outcome::idle)
+        co_await queue_.changes.changed(seen, std::clamp(due, now + retry_pause, now + idle_interval));
     }
+    co_await yield(); // the responses leave, and more calls arrive
   }
 }
 
-awaitable<sequencer::outcome> sequencer::step(state_ptr state) {
-  auto result = outcome::idle;
+void sequencer::retire_batches() {
+  while (const auto ended = pipeline_.pop_ended()) {
+    const auto result = ended->outcome.get();
+    renewals_.end_batch();
+    draining_ = draining_ || result != msg::write_status::applied;
+    if (result == msg::write_status::unknown)
+      maintenance_.reset(); // the timers may have missed a grant
+    if (result != msg::write_status::applied || !maintenance_)
+      continue;
+    last_index_ = std::max(last_index_, ended->index);
+    for (const auto id : ended->granted_leases)
+      maintenance_->timers.note_grant(id);
+    maintenance_->timers.follow(*ended->keys, runtime::clock::now());
+  }
+}
+
+awaitable<sequencer::outcome> sequencer::step() {
+  auto state = co_await shared_.source.applied();
+  if (state && state->keys.view().applied_index() < last_index_) { // the store has been restarted or replaced
+    state = co_await shared_.source.confirmed(runtime::clock::now() + call_patience);
+    last_index_ = state ? state->keys.view().applied_index() : last_index_;
+  }
+  if (!state || state->marks.needs_upgrade)
+    co_return outcome::idle;
+  auto result = outcome::failed;
   std::vector<call_ptr> batch;
   try {
     if (owns(*state))
       result = co_await run_batch(state, batch);
-    else if (!state->marks.needs_upgrade)
+    else if (pipeline_.size() == 0)
       result = co_await take_over(state);
   } catch (const std::bad_alloc&) {
     maintenance_.reset(); // the timers may be incomplete
-    writing_.set(false);
     queue_.fail_unknown(batch);
     msg::log_line("etcd_batch_failed").with("reason", "out of memory").warn();
-    result = outcome::failed;
   }
-  renewals_.end_batch();
+  renewals_.keep_batches(pipeline_.size());
   co_return result;
+}
+
+/// A pair has no format gate.
+bool sequencer::allows_large(const store_state& state) const {
+  const auto& tracker = shared_.parts.tracker;
+  bool allows = state.marks.allows_large;
+  if (allows && tracker && !shared_.role.routing().clustered)
+    state.keys.view().scan(
+        msg::cluster_prefix, msg::standby_keys, [&](std::string_view key, const msg::object_ref&) {
+          if (!key.starts_with(msg::standby_keys))
+            return false;
+          allows = !tracker->is_outdated(std::string(key.substr(msg::standby_keys.size())));
+          return allows;
+        });
+  return allows;
 }
 
 runtime::task sequencer::renew_leases() {
@@ -136,48 +177,30 @@ time_point sequencer::expiry_horizon(time_point now) {
   return maintenance_->timers.next() > horizon ? horizon : std::min(horizon, queue_.oldest_renewal());
 }
 
-runtime::task sequencer::await_write() {
-  if (!writing_.get())
-    co_return;
-  const auto seen = writing_.version();
-  co_await writing_.changed(seen, runtime::clock::now() + call_patience);
-  if (writing_.version() == seen)
-    throw status(errors::timed_out);
-}
-
 bool sequencer::owns(const store_state& state) const {
   const auto& head = state.keys.head;
   return maintenance_ && head.cluster_id == cluster_id_ && head.term == term_ &&
          head.line == state.marks.line;
 }
 
-awaitable<msg::write_result> sequencer::commit(const keyspace& keys) {
-  if (keys.has_changes()) {
-    auto tx = std::make_shared<msg::transaction>(keys.to_transaction());
-    tx->principal = "etcd";
-    tx->time = {msg::wall_ms()};
-    const msg::transaction_ptr proposal = std::move(tx);
-    writing_.set(true);
-    auto written = co_await shared_.parts.store->write(proposal);
-    writing_.set(false);
-    co_return written;
-  }
-  const auto current = co_await shared_.source.confirmed(runtime::clock::now() + call_patience);
-  msg::write_result result;
-  const bool unchanged = current && keys.is_current_in(current->keys.view());
-  result.status = unchanged ? msg::write_status::applied : msg::write_status::conflict;
-  co_return result;
-}
-
 awaitable<sequencer::outcome> sequencer::take_over(state_ptr state) {
   maintenance_.reset();
   auto keys = state->keys;
   keys.deletions_only = shared_.role.routing().disk_full;
-  etcd::take_over(keys.head, state->marks, random_number(), msg::wall_ms() * 1000);
+  // A backup may end within a deletion, and a later revision would show a part of it.
+  const bool deletes = !is_servable(keys.head, state->marks) && continue_deletion(keys);
+  if (deletes)
+    ++keys.head.term;
+  else
+    etcd::take_over(keys.head, state->marks, random_number(), msg::wall_ms() * 1000);
   keys.head.quota = shared_.parts.quota;
-  const auto written = co_await commit(keys);
+  const auto proposal = transaction_of(keys);
+  const auto written = co_await shared_.parts.store->write(proposal);
   if (written.status != msg::write_status::applied)
     co_return outcome::failed;
+  if (deletes)
+    co_return outcome::advanced;
+  last_index_ = written.index;
   cluster_id_ = keys.head.cluster_id;
   term_ = keys.head.term;
   maintenance_.emplace(keyspace_options{shared_.parts.quota, shared_.parts.history});
@@ -185,7 +208,7 @@ awaitable<sequencer::outcome> sequencer::take_over(state_ptr state) {
     start_inherited_leases(maintenance_->timers, keys, runtime::clock::now());
   };
   co_await compute_on(batch_worker_, urgent_work, sequencer_name, start);
-  co_return outcome::committed;
+  co_return outcome::advanced;
 }
 
 runtime::task sequencer::evaluate(const store_state& state, keyspace& keys, queued_call& call,
@@ -223,11 +246,12 @@ runtime::task sequencer::evaluate(const store_state& state, keyspace& keys, queu
 }
 
 awaitable<sequencer::outcome> sequencer::run_batch(state_ptr state, std::vector<call_ptr>& batch) {
-  auto keys = state->keys;
+  auto keys = pipeline_.keys_after(*state);
   if (is_ahead_of_clock(keys.head.revision, msg::wall_ms() * 1000))
     co_return outcome::failed;
   keys.deletions_only = shared_.role.routing().disk_full;
-  keys.room = limits_for(keys, shared_.parts.tracker);
+  keys.allows_large = allows_large(*state);
+  keys.room = limits_for(state->keys, shared_.parts.tracker);
   const auto now = runtime::clock::now();
   renewals_.begin_batch(maintenance_->timers, state->keys, expiry_horizon(now));
   const auto before = keys.save();
@@ -237,8 +261,9 @@ awaitable<sequencer::outcome> sequencer::run_batch(state_ptr state, std::vector<
   };
   co_await compute_on(batch_worker_, urgent_work, sequencer_name, maintain);
   const auto until = runtime::clock::now() + evaluation_time;
-  for (call_ptr call; batch.size() < calls_per_batch && !keys.batch_is_full() && !awaits_compaction(keys) &&
-                      (call = queue_.pop_other());) {
+  const bool takes_calls = !is_deleting(keys);
+  for (call_ptr call; takes_calls && batch.size() < calls_per_batch && !keys.batch_is_full() &&
+                      !awaits_compaction(keys) && (call = queue_.pop_other());) {
     batch.push_back(call);
     renewals_.apply(maintenance_->timers, state->keys); // it may ask for the time that is left
     co_await evaluate(*state, keys, *call, maintenance_->timers, batch_worker_);
@@ -250,27 +275,10 @@ awaitable<sequencer::outcome> sequencer::run_batch(state_ptr state, std::vector<
   if (batch.empty() && !keys.has_changes())
     co_return outcome::idle;
   renewals_.note_proposal(keys, state->keys);
-  const auto written = co_await commit(keys);
-  if (written.status == msg::write_status::applied) {
-    maintenance_->timers.follow(keys, runtime::clock::now());
-    for (const auto& call : batch) {
-      call->result.set_index(call->changed_keys ? written.index : 0);
-      if (call->changed_keys && !call->audited.empty())
-        audit::record(audit_entry_of(*call, true));
-      trace_call(shared_.parts.node, *call, false);
-      call->complete();
-    }
-    co_return outcome::committed;
-  }
-  if (written.status == msg::write_status::unknown) {
-    maintenance_.reset(); // the timers may have missed a grant
-    queue_.fail_unknown(batch);
-  } else if (written.status == msg::write_status::conflict || !shared_.role.is_active()) {
-    queue_.put_back(batch, errors::no_leader);
-  } else {
-    queue_.put_back(batch, status(code::unavailable, "the request was not done: " + written.reason));
-  }
-  co_return outcome::failed;
+  auto granted = maintenance_->timers.take_grants();
+  renewals_.note_grants(granted);
+  pipeline_.submit(std::move(keys), batch, std::move(granted));
+  co_return outcome::advanced;
 }
 
 } // namespace holdfast::etcd

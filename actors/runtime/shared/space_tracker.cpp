@@ -45,6 +45,16 @@ void tracker::set_standby(const std::string& node, std::optional<peer> told) {
   replan();
 }
 
+void tracker::set_outdated(const std::string& node, bool outdated) {
+  const std::lock_guard held(mutex_);
+  outdated_[node] = outdated;
+}
+
+bool tracker::is_outdated(const std::string& node) const {
+  const std::lock_guard held(mutex_);
+  return outdated_.contains(node) && outdated_.at(node);
+}
+
 void tracker::replan() {
   auto peers = members_;
   for (const auto& [node, told] : standbys_)

@@ -35,9 +35,12 @@ public:
   void set_members(std::vector<peer> responding, std::size_t quorum);
   // From `standby`. Nothing: its stream has ended.
   void set_standby(const std::string& node, std::optional<peer> told);
+  /// Whether that standby's last stream was of a release before 0.5.0.
+  void set_outdated(const std::string& node, bool outdated);
 
   /// `view` is one of the store itself.
   [[nodiscard]] footprint footprint_in(const msg::object_view& view) const;
+  [[nodiscard]] bool is_outdated(const std::string& node) const;
   [[nodiscard]] capacity own() const;
   [[nodiscard]] plan current_plan() const;
   [[nodiscard]] std::uint64_t wal_bytes() const;
@@ -57,6 +60,7 @@ private:
   std::vector<peer> members_;
   std::size_t quorum_ = 1;
   std::map<std::string, peer> standbys_;
+  std::map<std::string, bool> outdated_;
   capacity own_{options_.memory_budget, unlimited};
   plan plan_{own_, own_};
 };

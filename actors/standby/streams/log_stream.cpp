@@ -50,6 +50,8 @@ awaitable<void> log_stream::run() {
   if (known)
     known = co_await identify();
   if (known) {
+    if (config_.tracker && hello_.purpose != msg::stream_purpose::backup)
+      config_.tracker->set_outdated(node_, !offer_->reports_capacity);
     begin("stream acks", [self] { return self->hear(); });
     if (co_await begin_stream())
       co_await serve();
