@@ -30,7 +30,7 @@ std::size_t loops_for(double busy_cores, std::size_t most) {
 }
 
 void loop_pool::stop() {
-  for (const auto& one : further_) {
+  for (const auto& one : started_) {
     one->loop.stop();
     if (one->thread.joinable())
       one->thread.join();
@@ -43,7 +43,7 @@ boost::asio::io_context& loop_pool::context(std::size_t loop) {
 
 bool loop_pool::all_turn() {
   bool all = true;
-  for (const auto& one : further_) {
+  for (const auto& one : started_) {
     if (one->owes_sign.exchange(true))
       all = false;
     else
@@ -75,18 +75,27 @@ std::size_t loop_pool::choose() {
   return fewest;
 }
 
+loop_pool::further_loop& loop_pool::start_loop(const std::string& thread_name) {
+  started_.reserve(started_.size() + 1);
+  auto made = std::make_unique<further_loop>();
+  made->thread = std::thread([&loop = made->loop, thread_name] {
+    name_this_thread(thread_name);
+    loop.run();
+  });
+  ::pthread_getcpuclockid(made->thread.native_handle(), &made->clock);
+  return *started_.emplace_back(std::move(made));
+}
+
+boost::asio::io_context& loop_pool::add_dedicated(const std::string& thread_name) {
+  return start_loop(thread_name).loop.context();
+}
+
 bool loop_pool::start_another() {
   const auto number = seats_.size();
   try {
     further_.reserve(number);
     seats_.reserve(number + 1);
-    auto made = std::make_unique<further_loop>();
-    made->thread = std::thread([&loop = made->loop, number] {
-      name_this_thread("loop " + std::to_string(number + 1));
-      loop.run();
-    });
-    ::pthread_getcpuclockid(made->thread.native_handle(), &made->clock);
-    further_.push_back(std::move(made));
+    further_.push_back(&start_loop("loop " + std::to_string(number + 1)));
     seats_.push_back(0);
     return true;
   } catch (const std::exception& failure) {

@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <ctime>
 #include <memory>
+#include <string>
 #include <thread>
 #include <vector>
 
@@ -47,6 +48,8 @@ public:
   [[nodiscard]] std::size_t choose();
   /// `loop`: 0, or what choose() said.
   [[nodiscard]] boost::asio::io_context& context(std::size_t loop);
+  /// Starts a loop that choose() never names, and that is checked and stopped with the others. Throws std::system_error.
+  [[nodiscard]] boost::asio::io_context& add_dedicated(const std::string& thread_name);
   /// Asks each further loop for a sign of life. False: one still owes that of an earlier call.
   [[nodiscard]] bool all_turn();
   /// Ends the further loops. Any thread, once the server's loop has stopped.
@@ -62,10 +65,12 @@ private:
 
   [[nodiscard]] std::size_t worth_using();
   [[nodiscard]] bool start_another();
+  further_loop& start_loop(const std::string& thread_name);
 
   boost::asio::io_context& own_;
   options how_;
-  std::vector<std::unique_ptr<further_loop>> further_; ///< loop 1 first
+  std::vector<std::unique_ptr<further_loop>> started_;
+  std::vector<further_loop*> further_;                 ///< loop 1 first
   std::vector<std::size_t> seats_{0};                  ///< by loop
   std::size_t worth_ = 1;
   steady_time measured_at_{};

@@ -66,7 +66,7 @@ std::shared_ptr<task_record> make_record(const std::shared_ptr<task_scope>& scop
   // A task that has noted a wait for this actor, and then calls into it directly, waits for the new task.
   if (auto* caller = current_task; caller != nullptr && caller->noted.request == 0 &&
                                    label_text(caller->noted.actor) == scope->card().name()) {
-    static std::uint64_t last_call = std::uint64_t{1} << 52U; // above the IDs of the asker
+    static std::atomic<std::uint64_t> last_call = std::uint64_t{1} << 52U; // above the IDs of the asker
     caller->noted.request = record->request = ++last_call;
     record->sender = caller->scope->card().name_label();
   }

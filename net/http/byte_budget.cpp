@@ -4,27 +4,32 @@
 
 namespace holdfast::net {
 
-byte_budget::share::share(byte_budget& of, const std::string& user)
-    : books_(of.books_), of_(&books_->holders.try_emplace(user, holder{user}).first->second) {
+byte_budget::share::share(byte_budget& of, const std::string& user) : books_(of.books_) {
+  const std::lock_guard held(books_->mutex);
+  of_ = &books_->holders.try_emplace(user, holder{user}).first->second;
   ++of_->shares;
 }
 
 byte_budget::share::~share() {
   if (of_ == nullptr)
     return;
+  const std::lock_guard held(books_->mutex);
   of_->bytes -= bytes_;
   books_->bytes -= bytes_;
   if (--of_->shares == 0)
     books_->holders.erase(books_->holders.find(of_->name));
 }
 
-bool byte_budget::share::resize(std::size_t bytes) {
+bool byte_budget::share::resize(std::size_t bytes, bool strict) {
+  if (bytes == bytes_)
+    return true;
+  const std::lock_guard held(books_->mutex);
   const auto others_of_user = of_->bytes - bytes_;
   const auto others = books_->bytes - bytes_;
   const bool grows = bytes > bytes_;
-  if (grows && others_of_user > 0 && others_of_user + bytes > books_->each)
+  if (grows && (strict || others_of_user > 0) && others_of_user + bytes > books_->each)
     return false;
-  if (grows && others > 0 && others + bytes > books_->all)
+  if (grows && (strict || others > 0) && others + bytes > books_->all)
     return false;
   of_->bytes = others_of_user + bytes;
   books_->bytes = others + bytes;
@@ -32,9 +37,14 @@ bool byte_budget::share::resize(std::size_t bytes) {
   return true;
 }
 
-bool byte_budget::share::resize_within_limits(std::size_t bytes) {
-  const bool fits = of_->bytes - bytes_ + bytes <= books_->each && books_->bytes - bytes_ + bytes <= books_->all;
-  return (fits || bytes <= bytes_) && resize(bytes);
+std::size_t byte_budget::share::user_total() const {
+  const std::lock_guard held(books_->mutex);
+  return of_->bytes;
+}
+
+std::size_t byte_budget::bytes() const {
+  const std::lock_guard held(books_->mutex);
+  return books_->bytes;
 }
 
 void byte_budget::share::swap(share& other) noexcept {

@@ -83,6 +83,8 @@ void http_connection::abort() {
   error_code ec;
   if (stream_)
     stream_->next_layer().close(ec);
+  if (http2_)
+    http2_->abort(false);
   recall();
   mark_gone();
 }

@@ -74,6 +74,8 @@ public:
   virtual boost::asio::awaitable<void> run(std::string received) = 0;
   /// Refuses new requests and ends those that have no end of their own, so that run() returns soon.
   virtual void drain() = 0;
+  /// Closes the socket, if the session has moved it to another loop. With `reset`, unsent data is dropped.
+  virtual void abort(bool /*reset*/) {}
 };
 
 struct http2_connection {

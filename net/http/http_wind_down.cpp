@@ -65,6 +65,8 @@ void http_connection::reset() {
   if (const auto session = socket_.lock()) {
     session->socket().set_option(discard, ignored);
     session->abort();
+  } else if (http2_) {
+    http2_->abort(true);
   } else if (stream_) {
     stream_->next_layer().set_option(discard, ignored);
   }

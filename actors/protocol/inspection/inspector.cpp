@@ -8,6 +8,7 @@
 #include "util/wall_clock.hpp"
 
 #include <algorithm>
+#include <future>
 #include <tuple>
 
 namespace holdfast::protocol {
@@ -42,7 +43,8 @@ public:
   actor_inspector(const runtime::actor_card& card, const member_list& members)
       : card_(card), members_(members) {}
 
-  actor_report take() {
+  /// The tasks may be read only on their own loop.
+  actor_report take(bool with_tasks) {
     const auto row = card_.row();
     out_.actor = shown(row.name);
     out_.purpose = runtime::purpose_of(row.name);
@@ -50,7 +52,8 @@ public:
     out_.queued = row.mailbox;
     add_messages();
     add_state();
-    add_tasks();
+    if (with_tasks)
+      add_tasks();
     return std::move(out_);
   }
 
@@ -202,8 +205,25 @@ boost::asio::awaitable<std::vector<actor_report>> inspect_actors(std::vector<run
     co_await runtime::sleep_for(2ms);
   std::vector<actor_report> out;
   out.reserve(cards.size());
-  for (const auto& card : cards)
-    out.push_back(actor_inspector(*card, members).take());
+  const auto loops_deadline = runtime::clock::now() + 200ms;
+  for (const auto& card : cards) {
+    auto* loop = card->tasks().own_loop;
+    if (loop == nullptr) {
+      out.push_back(actor_inspector(*card, members).take(true));
+      continue;
+    }
+    const auto taken = std::make_shared<std::promise<actor_report>>();
+    auto report = taken->get_future();
+    const auto is_ready = [&report] { return report.wait_for(0s) == std::future_status::ready; };
+    boost::asio::post(
+        *loop, [card, members, taken] { taken->set_value(actor_inspector(*card, members).take(true)); });
+    while (!is_ready() && runtime::clock::now() < loops_deadline)
+      co_await runtime::sleep_for(1ms);
+    const bool complete = is_ready();
+    out.push_back(complete ? report.get() : actor_inspector(*card, members).take(false));
+    if (!complete)
+      out.back().state.push_back({"tasks", "unknown, because its thread is busy"});
+  }
   co_return out;
 }
 

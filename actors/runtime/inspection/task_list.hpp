@@ -1,4 +1,4 @@
-// The live tasks of an actor, and the request rates of its users. First request loop only, unless noted.
+// The live tasks of an actor, and the request rates of its users. On the actor's loop, unless noted.
 // Times are nanoseconds of the steady clock.
 #pragma once
 
@@ -7,6 +7,10 @@
 #include <atomic>
 #include <boost/intrusive/list.hpp>
 #include <map>
+
+namespace boost::asio {
+class io_context;
+}
 
 namespace holdfast::runtime {
 
@@ -57,6 +61,8 @@ public:
   [[nodiscard]] user_counts rates(std::int64_t now_ns);
 
   boost::intrusive::list<task_record, boost::intrusive::constant_time_size<false>> live;
+  /// Set before the actor starts, if it has a loop to itself. Null: its tasks run on the first request loop.
+  boost::asio::io_context* own_loop = nullptr;
 
 private:
   void advance(std::int64_t now_ns);
