@@ -1,6 +1,5 @@
 #include "actors/etcd/call_records.hpp"
 
-#include "actors/serving/write_book.hpp"
 #include "etcd/validate.hpp"
 
 #include <fmt/format.h>
@@ -73,16 +72,40 @@ bool is_write(const pb::Request& request) {
          !request.has_lease_keep_alive();
 }
 
-void trace_call(const serving::node_state& node, const queued_call& call, bool sent_on) {
+void call_traces::note(const queued_call& call, bool sent_on) {
   const auto [name, key] = summary_of(call.call.request());
   const auto index = call.result.index();
   // Without a log entry there are no steps, so the client's member alone reports it.
   if (name.empty() || !runtime::recording() || (index == 0 && call.forwarded))
     return;
   const auto began = call.client ? call.client->began : call.arrived;
-  (index != 0 ? node.writes : node.other_requests)
-      ->note({index, began.time_since_epoch().count(), call.planned_ns, api::steady_ns(), sent_on}, name, key,
-             call.user);
+  constexpr std::size_t shown_key_bytes = 128;
+  calls_.push_back({{index, began.time_since_epoch().count(), call.planned_ns, api::steady_ns(), sent_on},
+                    name,
+                    std::string(key.substr(0, shown_key_bytes)),
+                    call.user});
+  if (!pending_.get())
+    pending_.set(true);
+}
+
+void call_traces::count_read() {
+  if (++reads_ == 1)
+    pending_.set(true);
+}
+
+runtime::task call_traces::deliver(const serving::node_state& node, boost::asio::io_context& first_loop) {
+  for (;;) {
+    if (!pending_.get())
+      co_await pending_.changed(pending_.version(), runtime::clock::time_point::max());
+    co_await runtime::sleep_for(std::chrono::milliseconds(20));
+    pending_.set(false);
+    boost::asio::post(first_loop, [writes = node.writes, others = node.other_requests,
+                                   calls = std::exchange(calls_, {}), reads = std::exchange(reads_, 0)] {
+      writes->count_read(reads);
+      for (const auto& one : calls)
+        (one.times.index != 0 ? writes : others)->note(one.times, one.method, one.key, one.user);
+    });
+  }
 }
 
 std::vector<audit::change> audited_changes(const pb::Request& request,

@@ -1,5 +1,7 @@
 #include "actors/etcd/context.hpp"
 
+#include "actors/audit/trail.hpp"
+#include "actors/etcd/primary_parts.hpp"
 #include "actors/serving/metered_work.hpp"
 #include "actors/serving/wait_for_room.hpp"
 #include "crypto/random.hpp"
@@ -9,10 +11,10 @@
 
 namespace holdfast::etcd {
 
-runtime::task compute_on(api::work_pool& workers, const api::work_terms& terms, const std::string& user,
-                         const std::function<void()>& work) {
-  if (serving::completes_within(serving::loop_budget(), work))
-    co_return;
+namespace {
+
+runtime::task run_on_worker(api::work_pool& workers, const api::work_terms& terms, const std::string& user,
+                            const std::function<void()>& work) {
   try {
     std::chrono::nanoseconds spent{0};
     auto run = workers.run(user, nullptr, spent, work, terms);
@@ -24,36 +26,120 @@ runtime::task compute_on(api::work_pool& workers, const api::work_terms& terms, 
   }
 }
 
-boost::asio::awaitable<bool> context::send_read(rpc& call, const std::string& user,
-                                                const std::function<std::string()>& read,
-                                                std::chrono::milliseconds patience) {
-  const bool watches = call.what->handler == service::watch;
-  auto& pool = watches ? watch_workers : workers;
-  const api::work_terms terms{
-      .unlimited = true, .foreground = watches, .abandoned = [&call] { return call.is_over(); }};
-  std::string bytes;
-  const std::function<void()> work = [&] {
-    try {
-      bytes = read();
-    } catch (const std::bad_alloc&) {
-      throw status(errors::out_of_memory);
-    }
-  };
-  co_await compute_on(pool, terms, user, work);
-  share memory;
-  if (const auto size = bytes.size(); size > msg::budgets().etcd_uncounted) {
-    memory = share(budgets->responses, user);
-    if (!memory.resize(size)) {
-      std::string().swap(bytes); // a call that waits holds no response
-      const bool fits = co_await serving::wait_for_room(memory, size, patience);
-      if (!fits)
-        co_return false;
-      co_await compute_on(pool, terms, user, work);
-    }
+} // namespace
+
+runtime::task compute_on(api::work_pool& workers, const api::work_terms& terms, const std::string& user,
+                         const std::function<void()>& work) {
+  if (!serving::completes_within(serving::loop_budget(), work))
+    co_await run_on_worker(workers, terms, user, work);
+}
+
+runtime::task context::compute(const std::string& user, const std::function<void()>& work,
+                               const rpc* reader) {
+  try {
+    if (serving::completes_within(serving::loop_budget(), work))
+      co_return;
+    const bool watches = reader != nullptr && reader->what->is_long();
+    const api::work_terms terms{.unlimited = true,
+                                .foreground = reader == nullptr || watches,
+                                .abandoned = [reader] { return reader != nullptr && reader->is_over(); }};
+    const primary_work queue_it = [&](primary_parts& on) {
+      return run_on_worker(watches ? on.watch_workers : on.workers, terms, user, work);
+    };
+    const runtime::waiting_for waiting("a worker thread");
+    co_await on_primary(queue_it);
+  } catch (const std::bad_alloc&) {
+    throw status(errors::out_of_memory);
   }
-  if (!bytes.empty())
-    call.send(std::move(bytes), std::move(memory));
-  co_return true;
+}
+
+boost::asio::awaitable<std::optional<share>>
+context::compute_response(const rpc& call, const std::function<std::size_t()>& build,
+                          const std::function<void()>& discard, std::chrono::milliseconds patience) {
+  std::size_t size = 0;
+  const std::function<void()> work = [&] { size = build(); };
+  co_await compute(call.user(), work, &call);
+  std::optional<share> memory(std::in_place);
+  if (size <= msg::budgets().etcd_uncounted ||
+      memory.emplace(loops->budgets.responses, call.user()).resize(size))
+    co_return memory;
+  discard(); // a call that waits holds no response
+  const bool fits = co_await serving::wait_for_room(*memory, size, patience);
+  if (fits)
+    co_await compute(call.user(), work, &call);
+  else
+    memory.reset();
+  co_return memory;
+}
+
+boost::asio::awaitable<bool> context::send_read(rpc& call, const std::function<std::string()>& read,
+                                                std::chrono::milliseconds patience) {
+  std::string bytes;
+  const std::function<std::size_t()> build = [&] { return (bytes = read()).size(); };
+  const std::function<void()> discard = [&bytes] { std::string().swap(bytes); };
+  auto memory = co_await compute_response(call, build, discard, patience);
+  if (memory && !bytes.empty())
+    call.send(std::move(bytes), std::move(*memory));
+  co_return memory.has_value();
+}
+
+call_ptr context::make_call(const rpc_ptr& client, encoding response) const {
+  auto queued = std::make_shared<queued_call>();
+  *queued->call.mutable_credentials() = client->credentials;
+  queued->call.set_json(response == encoding::json);
+  queued->call.set_member_id(role.member_id());
+  queued->user = client->user();
+  queued->client = client;
+  return queued;
+}
+
+runtime::task context::submit(call_ptr call) {
+  // The sequencer records what it commits. Only this member sees every way in which the call can fail.
+  audit::pending_entry failure(audit::records_writes() && is_write(call->call.request())
+                                   ? audit_entry_of(*call, false)
+                                   : audit::entry());
+  try {
+    const primary_work run = [&call](primary_parts& on) {
+      on.queue.push(call);
+      return on.queue.wait_for(call);
+    };
+    std::optional<runtime::waiting_for> waiting;
+    if (primary == nullptr)
+      waiting.emplace("its batch", "etcd", "", "", role.is_active() ? "sequencer" : "forwarder");
+    co_await on_primary(run);
+    if (call->result.cluster_id() != 0)
+      loops->note_revision(call->result.cluster_id(), call->result.revision());
+    call->require_success();
+    failure.what.changes.clear();
+  } catch (const status& error) {
+    if (error.kind != error_kind::outcome_unknown)
+      failure.what.result = audit::outcome::not_done;
+    throw;
+  }
+}
+
+boost::asio::awaitable<state_ptr> context::read_current(const rpc_ptr& client, key_range range) {
+  // A standby applies a write before the active node does. So the active node waits for what the standby's clients may
+  // know already, and the standby reads no further than the active node.
+  if (!role.follows_in_pair()) {
+    const primary_work wait = [](primary_parts& on) { return on.writes.await_writes(); };
+    if (role.is_paired())
+      co_await on_primary(wait);
+    co_return co_await source.read(msg::consistency::linear);
+  }
+  const auto count = make_call(client, encoding::grpc);
+  auto& request = *count->call.mutable_request()->mutable_range();
+  request.set_key(std::string(range.key));
+  request.set_range_end(std::string(range.end));
+  request.set_count_only(true);
+  co_await submit(count);
+  const auto local =
+      co_await source.reached(count->result.cluster_id(), count->result.revision(), call_patience);
+  if (!local || local->keys.head.retained > count->result.revision())
+    throw status(errors::overloaded);
+  auto state = std::make_shared<store_state>(*local);
+  state->keys.head.revision = count->result.revision();
+  co_return state;
 }
 
 void context::log_if_denied(const std::string& user, const status& error) {

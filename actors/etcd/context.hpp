@@ -1,7 +1,8 @@
-// What the parts of the etcd actor share during one run of it. Event loop only.
+// What the parts of one loop's actor share during one run of it. That loop only.
 #pragma once
 
 #include "actors/etcd/accounts.hpp"
+#include "actors/etcd/call_records.hpp"
 #include "actors/etcd/keyspace_source.hpp"
 #include "actors/etcd/rpc.hpp"
 #include "actors/serving/work_pool.hpp"
@@ -18,32 +19,46 @@ runtime::task compute_on(api::work_pool& workers, const api::work_terms& terms, 
 inline const api::work_terms urgent_work{.unlimited = true, .foreground = true};
 
 struct context {
-  context(etcd_parts from, std::shared_ptr<client_budgets> shared_budgets, task_starter starter)
-      : parts(std::move(from)), budgets(std::move(shared_budgets)), start_task(std::move(starter)),
-        source(*parts.store, role, start_task) {}
+  context(etcd_parts from, std::shared_ptr<loop_set> all, task_starter starter)
+      : parts(std::move(from)), loops(std::move(all)), start_task(std::move(starter)),
+        source(*parts.store, role, *loops, start_task) {}
 
-  /// For work that a write may wait for.
-  runtime::task compute(const std::string& user, const std::function<void()>& work) {
-    return compute_on(workers, urgent_work, user, work);
+  /// See loop_set::on_primary().
+  runtime::task on_primary(const primary_work& work) const {
+    return primary != nullptr ? work(*primary) : loops->on_primary(work);
   }
-  /// Sends what `read` returns, which is the same each time; nothing if that is empty. False if the user has had no
-  /// memory for it within `patience`. Throws as compute_on().
-  boost::asio::awaitable<bool> send_read(rpc& call, const std::string& user,
-                                         const std::function<std::string()>& read,
+  /// As compute_on(). `reader` is the call if the work is for a read or a watch, which no write waits for.
+  runtime::task compute(const std::string& user, const std::function<void()>& work,
+                        const rpc* reader = nullptr);
+  /// Computes a response, and takes the memory that `build` returns. While the user has none, it calls `discard`,
+  /// waits, and builds the same again. Nothing if there was none within `patience`.
+  boost::asio::awaitable<std::optional<share>> compute_response(const rpc& call,
+                                                                const std::function<std::size_t()>& build,
+                                                                const std::function<void()>& discard,
+                                                                std::chrono::milliseconds patience);
+  /// Sends what `read` returns, unless that is empty. False if compute_response() has found no memory.
+  boost::asio::awaitable<bool> send_read(rpc& call, const std::function<std::string()>& read,
                                          std::chrono::milliseconds patience);
+
+  /// A call for the active member in the name of that client, without its request.
+  [[nodiscard]] call_ptr make_call(const rpc_ptr& client, encoding response) const;
+  /// Returns when it has succeeded. Throws status.
+  runtime::task submit(call_ptr call);
+  /// A keyspace with every write that was acknowledged before. Throws status.
+  /// A standby learns the revision by counting `range` on the active node.
+  boost::asio::awaitable<state_ptr> read_current(const rpc_ptr& client, key_range range);
 
   /// Logs the missing permission, if `error` is a denial.
   void log_if_denied(const std::string& user, const status& error);
 
   const etcd_parts parts;
-  const std::shared_ptr<client_budgets> budgets; ///< calls may outlive the actor
+  const std::shared_ptr<loop_set> loops;
   const task_starter start_task;
-  member_role role{parts};
+  primary_parts* primary = nullptr; ///< null on the other loops
+  member_role role{parts, *loops};
   keyspace_source source;
   account_cache accounts;
-  api::work_pool workers{2};
-  /// Of normal priority, because a watch that falls too far behind is cancelled by a compaction.
-  api::work_pool watch_workers{2};
+  call_traces traces;
   net::log_limiter denials{std::chrono::seconds(10), 64}; ///< by user
 };
 

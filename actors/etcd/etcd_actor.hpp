@@ -1,16 +1,14 @@
 // The actor `etcd`, which serves etcd's v3 API. Its listeners outlive it, and refuse calls as unavailable while it is
-// restarting or suspended.
+// restarting or suspended. Each further loop of the port has a child, such as `etcd:2`; if one exits, all do.
 #pragma once
 
 #include "actors/etcd/etcd_parts.hpp"
 #include "actors/runtime/actor_directory.hpp"
-#include "actors/serving/actor_port.hpp"
 #include "messages/etcd.hpp"
 #include "net/http/http_server.hpp"
 
 namespace holdfast::etcd {
-class server;
-struct client_budgets;
+class loop_set;
 } // namespace holdfast::etcd
 
 namespace holdfast::api {
@@ -18,10 +16,13 @@ namespace holdfast::api {
 /// On the API's port; see forwarder.hpp.
 inline constexpr std::string_view etcd_forward_path = "/etcd/forward";
 
-/// Event loop only.
-class etcd_listener : public std::enable_shared_from_this<etcd_listener> {
+/// First request loop only.
+class etcd_listener {
 public:
-  explicit etcd_listener(boost::asio::any_io_executor loop);
+  /// Without `own_loops`, the port runs on `first`. All loops run while `life` has further owners.
+  etcd_listener(caf::actor_system& system, runtime::directory_ptr directory, boost::asio::io_context& first,
+                const std::vector<boost::asio::io_context*>& own_loops, const serving::node_state& node,
+                const std::shared_ptr<void>& life);
 
   /// For the TLS port. `client_ca` may be null.
   [[nodiscard]] std::shared_ptr<net::http_server>
@@ -33,19 +34,18 @@ public:
   /// The handler of etcd_forward_path.
   [[nodiscard]] net::http_handler forward_handler();
 
-  const boost::asio::any_io_executor executor;
-  const std::shared_ptr<etcd::client_budgets> budgets;
-  serving::actor_port<etcd::server> actor;
-  std::uint64_t requests = 0;
+  /// Starts the actors, `etcd` first. The caller supervises that one, and subscribes all to the change feed.
+  [[nodiscard]] std::vector<msg::etcd_actor>
+  start_actors(const std::function<etcd::etcd_parts(boost::asio::io_context&)>& parts_for);
 
 private:
   [[nodiscard]] std::shared_ptr<net::http_server> make_port(std::shared_ptr<net::tls_slot> tls,
                                                             net::http_server_options options,
                                                             std::string user, std::uint16_t local_port);
-};
 
-/// Starts it on the listener's loop. The caller subscribes it to the change feed.
-[[nodiscard]] msg::etcd_actor start_etcd(caf::actor_system& system, const runtime::card_ptr& card,
-                                         std::shared_ptr<etcd_listener> listener, etcd::etcd_parts parts);
+  caf::actor_system& system_;
+  runtime::directory_ptr directory_;
+  std::shared_ptr<etcd::loop_set> loops_;
+};
 
 } // namespace holdfast::api

@@ -11,7 +11,7 @@ namespace holdfast::etcd {
 
 struct etcd_parts {
   std::shared_ptr<api::store_client> store;
-  serving::node_state node;
+  serving::node_state node; ///< each loop has its own `routing` and `place`
   runtime::asker& ask;
   msg::login_actor logins; ///< outlives restarts
   std::string name;        ///< of this node

@@ -50,15 +50,16 @@ public:
 private:
   void request_input() override;
   void flush() override;
-  bool belongs_to(const std::string& user) override;
+  void belongs_to(const std::string& user) override;
 };
 
 class grpc_session final : public net::http2_session, public std::enable_shared_from_this<grpc_session> {
 public:
-  grpc_session(port_ptr port, net::http2_connection connection)
-      : port_(std::move(port)), stream_(connection.stream), belongs_to_(std::move(connection.belongs_to)),
-        set_busy_(std::move(connection.set_busy)), origin_(port_->origin_of(connection.origin)),
-        timer_(stream_.get_executor()) {
+  grpc_session(port_ptr port, io_loop& loop, net::http2_connection connection)
+      : port_(std::move(port)), loop_(loop), stream_(connection.stream),
+        belongs_to_(std::move(connection.belongs_to)), set_busy_(std::move(connection.set_busy)),
+        origin_(port_->origin_of(connection.origin)), timer_(stream_.get_executor()),
+        idle_timer_(stream_.get_executor()) {
     nghttp2_session* made = nullptr;
     if (nghttp2_session_server_new2(&made, callbacks(), this, options()) != 0)
       throw std::bad_alloc();
@@ -72,7 +73,7 @@ public:
         nghttp2_settings_entry{NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE, limits::header_bytes}};
     nghttp2_submit_settings(raw(), NGHTTP2_FLAG_NONE, settings.data(), settings.size());
     nghttp2_session_set_local_window_size(raw(), NGHTTP2_FLAG_NONE, 0, connection_window);
-    const auto registration = port_->on_stop([this] { drain(); });
+    const auto registration = loop_.on_stop([this] { drain(); });
     schedule_tick();
     receive(received);
     received.resize(socket_buffer_bytes);
@@ -84,6 +85,7 @@ public:
     }
     ended_ = true;
     timer_.cancel();
+    idle_timer_.cancel();
     while (!calls_.empty())
       close_call(calls_.begin()->first);
     for (const auto until = runtime::clock::now() + 1s; writing_;) { // it may be the GOAWAY
@@ -120,9 +122,15 @@ public:
     schedule_write();
   }
 
-  bool belongs_to(const std::string& user) {
-    has_user_ = true;
-    return belongs_to_(user);
+  void abort(bool reset) override {
+    if (boost::system::error_code ignored; reset && !ended_)
+      stream_.next_layer().set_option(boost::asio::socket_base::linger(true, 0), ignored);
+    close_socket();
+  }
+
+  void belongs_to(const std::string& user) {
+    if (user_ != user)
+      belongs_to_(user_ = user);
   }
 
 private:
@@ -182,7 +190,7 @@ private:
     const auto id = frame->hd.stream_id;
     if (!opens_call(*frame))
       return 0;
-    if (of(me).calls_.empty())
+    if (!std::exchange(of(me).busy_, true))
       of(me).set_busy_(true);
     of(me).calls_.emplace(id, std::make_shared<http2_call>(of(me).origin_, of(me), id));
     return 0;
@@ -219,8 +227,8 @@ private:
       call->finish({code::resource_exhausted, "the request's headers exceed 16 KiB"});
     else if (opens_call(*frame) && of(me).draining_)
       call->finish(errors::stopped);
-    else if (opens_call(*frame))
-      of(me).port_->begin(call);
+    else if (opens_call(*frame) && call->route())
+      of(me).port_->loops->start(of(me).loop_, call);
     if ((frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0)
       call->end_input();
     return 0;
@@ -283,9 +291,15 @@ private:
     if (const auto found = calls_.extract(id)) {
       found.mapped()->session = nullptr;
       found.mapped()->close();
-      if (calls_.empty())
-        set_busy_(false);
     }
+    if (!calls_.empty() || ended_ || std::exchange(checks_idle_, true))
+      return;
+    idle_timer_.expires_after(250ms); // or each call of a lone client would wake the server's thread twice
+    idle_timer_.async_wait([self = shared_from_this()](boost::system::error_code) {
+      self->checks_idle_ = false;
+      if (!self->ended_ && self->calls_.empty() && std::exchange(self->busy_, false))
+        self->set_busy_(false);
+    });
   }
 
   void receive(std::string_view bytes) {
@@ -358,9 +372,9 @@ private:
         return;
       ++self->age_ticks_;
       if (++self->silent_ticks_ > ticks_until_ping ||
-          (!self->has_user_ && self->age_ticks_ > ticks_until_ping))
+          (self->user_.empty() && self->age_ticks_ > ticks_until_ping))
         return self->close_socket();
-      if (!self->has_user_ && self->age_ticks_ == ticks_until_ping)
+      if (self->user_.empty() && self->age_ticks_ == ticks_until_ping)
         self->drain();
       else if (self->silent_ticks_ == ticks_until_ping)
         nghttp2_submit_ping(self->raw(), NGHTTP2_FLAG_NONE, nullptr);
@@ -370,6 +384,7 @@ private:
   }
 
   port_ptr port_;
+  io_loop& loop_;
   net::tls_stream& stream_; ///< of the connection, which lives until run() returns
   std::function<bool(const std::string&)> belongs_to_;
   std::function<void(bool)> set_busy_;
@@ -377,12 +392,15 @@ private:
   std::map<std::int32_t, std::shared_ptr<http2_call>> calls_;
   std::unique_ptr<nghttp2_session, decltype(&nghttp2_session_del)> session_{nullptr, nghttp2_session_del};
   runtime::timer timer_;
+  runtime::timer idle_timer_;
   std::string output_;
   double frame_credit_ = limits::control_frame_burst;
   runtime::clock::time_point credited_at_ = runtime::clock::now();
   unsigned age_ticks_ = 0;
   unsigned silent_ticks_ = 0;
-  bool has_user_ = false;
+  std::string user_;  ///< of its last call with a login
+  bool busy_ = false; ///< as the server knows it
+  bool checks_idle_ = false;
   bool write_scheduled_ = false;
   bool writing_ = false;
   bool draining_ = false;
@@ -397,14 +415,15 @@ void http2_call::flush() {
   session->respond(*this);
 }
 
-bool http2_call::belongs_to(const std::string& user) {
-  return session->belongs_to(user);
+void http2_call::belongs_to(const std::string& user) {
+  session->belongs_to(user);
 }
 
 } // namespace
 
-std::shared_ptr<net::http2_session> make_http2_session(port_ptr port, net::http2_connection connection) {
-  return std::make_shared<grpc_session>(std::move(port), std::move(connection));
+std::shared_ptr<net::http2_session> make_http2_session(port_ptr port, io_loop& loop,
+                                                       net::http2_connection connection) {
+  return std::make_shared<grpc_session>(std::move(port), loop, std::move(connection));
 }
 
 } // namespace holdfast::etcd

@@ -18,15 +18,6 @@ void keyspace_source::note_change() {
   changes.set(true);
 }
 
-bool keyspace_source::is_behind(const head_record& head) const {
-  return head.cluster_id == seen_cluster_id_ && head.revision < seen_revision_;
-}
-
-void keyspace_source::note_revision(std::uint64_t cluster_id, std::int64_t revision) {
-  seen_revision_ = cluster_id == seen_cluster_id_ ? std::max(seen_revision_, revision) : revision;
-  seen_cluster_id_ = cluster_id;
-}
-
 state_ptr keyspace_source::state_of(msg::view_ptr view) {
   if (!view)
     return nullptr;
@@ -69,6 +60,9 @@ boost::asio::awaitable<state_ptr> keyspace_source::confirmed(runtime::clock::tim
 boost::asio::awaitable<state_ptr> keyspace_source::read(msg::consistency how,
                                                         std::chrono::milliseconds patience) {
   const auto deadline = runtime::clock::now() + patience;
+  const auto is_behind = [least = loops_.seen_revision()](const head_record& head) {
+    return head.cluster_id == least.first && head.revision < least.second;
+  };
   for (bool unopened = false;;) {
     const auto seen = changes.version();
     state_ptr state;
@@ -84,7 +78,7 @@ boost::asio::awaitable<state_ptr> keyspace_source::read(msg::consistency how,
     }
     // A confirmed read may finish after a later one, and is current all the same.
     if (state && !unopened && (how == msg::consistency::linear || lags || !is_behind(state->keys.head))) {
-      note_revision(state->keys.head.cluster_id, state->keys.head.revision);
+      loops_.note_revision(state->keys.head.cluster_id, state->keys.head.revision);
       co_return state;
     }
     const auto now = runtime::clock::now();

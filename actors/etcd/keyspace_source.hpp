@@ -29,13 +29,11 @@ using task_starter = std::function<void(runtime::label name, runtime::task work)
 
 class keyspace_source {
 public:
-  keyspace_source(api::store_client& store, const member_role& role, task_starter start_task)
-      : store_(store), role_(role), start_task_(std::move(start_task)) {}
+  keyspace_source(api::store_client& store, const member_role& role, loop_set& loops, task_starter start_task)
+      : store_(store), role_(role), loops_(loops), start_task_(std::move(start_task)) {}
 
   /// The store has applied something.
   void note_change();
-  /// A client of this member has been told of that revision.
-  void note_revision(std::uint64_t cluster_id, std::int64_t revision);
 
   /// What this member has applied, whether or not it may be served. Null if the store has no view.
   boost::asio::awaitable<state_ptr> applied();
@@ -54,17 +52,15 @@ private:
   using read_round = runtime::watched_value<state_ptr>;
 
   [[nodiscard]] state_ptr state_of(msg::view_ptr view);
-  [[nodiscard]] bool is_behind(const head_record& head) const;
   runtime::task run_round(std::shared_ptr<read_round> round);
 
   api::store_client& store_;
   const member_role& role_;
+  loop_set& loops_;
   task_starter start_task_;
   marks_reader marks_;
   state_ptr last_;                         ///< until the next change
   std::shared_ptr<read_round> next_round_; ///< reads may still join it
-  std::uint64_t seen_cluster_id_ = 0;
-  std::int64_t seen_revision_ = 0;
 };
 
 } // namespace holdfast::etcd

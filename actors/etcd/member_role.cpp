@@ -5,7 +5,12 @@
 namespace holdfast::etcd {
 
 void member_role::update() {
+  if (const auto version = loops_.node_version.load(); std::exchange(node_version_, version) == version)
+    return;
   const auto& node = parts_.node;
+  const auto published = loops_.node.get();
+  node.routing->set(published.routing);
+  node.place->set(published.place);
   routing_ = node.routing->get() ? node.routing->get() : std::make_shared<const msg::routing_view>();
   const auto place = node.place->get();
   const auto own = node.role();

@@ -2,15 +2,16 @@
 #pragma once
 
 #include "actors/etcd/etcd_parts.hpp"
+#include "actors/etcd/loop_set.hpp"
 
 namespace holdfast::etcd {
 
 class member_role {
 public:
-  /// `parts` outlives this.
-  explicit member_role(const etcd_parts& parts) : parts_(parts) { update(); }
+  /// Both outlive this.
+  member_role(const etcd_parts& parts, const loop_set& loops) : parts_(parts), loops_(loops) { update(); }
 
-  /// Call it after each change of the routing view or of the place in the pair.
+  /// Takes over any change of the routing view or of the place in the pair, also into `parts.node`.
   void update();
 
   [[nodiscard]] const msg::routing_view& routing() const { return *routing_; }
@@ -31,6 +32,8 @@ public:
 
 private:
   const etcd_parts& parts_;
+  const loop_set& loops_;
+  std::uint64_t node_version_ = 0;
   msg::routing_view_ptr routing_;
   std::string active_id_;
   std::optional<runtime::clock::time_point> leaderless_since_;

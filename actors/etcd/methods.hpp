@@ -32,6 +32,8 @@ struct method {
                                          : grpc_path.data();
   }
   [[nodiscard]] bool streams() const { return handler == service::keep_alive || handler == service::watch; }
+  /// It may last for as long as its client likes.
+  [[nodiscard]] bool is_long() const { return streams(); }
   [[nodiscard]] bool needs_login() const { return handler < service::member_list; }
 };
 

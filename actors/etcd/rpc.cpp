@@ -15,8 +15,17 @@ share take_share(net::byte_budget& of, const std::string& user, std::size_t amou
   return out;
 }
 
-void rpc::route() {
-  what = &find_method(headers.verb, headers.path, headers.how);
+bool rpc::route() {
+  try {
+    what = &find_method(headers.verb, headers.path, headers.how);
+    take_credentials();
+  } catch (const status& refusal) {
+    finish(refusal);
+  }
+  return !is_over();
+}
+
+void rpc::take_credentials() {
   if (!headers.token.empty())
     return credentials.set_token(std::move(headers.token));
   const auto& user = origin->local_user.empty() ? origin->certificate.name : origin->local_user;
@@ -40,8 +49,8 @@ void rpc::admit(client_budgets& budgets, const std::string& user) {
                              net::address_owner(net::without_port(origin->peer)), 1);
     return;
   }
-  if (!closed_ && !belongs_to(user))
-    throw status(errors::overloaded);
+  if (!closed_)
+    belongs_to(user);
   call_share_ =
       take_share(what->handler == service::keep_alive ? budgets.renewal_calls : budgets.calls, user, 1);
   input_share_.emplace(budgets.requests, user);
@@ -190,6 +199,7 @@ void rpc::finish(const status& result) {
     measure(result);
   if (is_over())
     return;
+  over_ = true;
   result_ = worded_for_retry(result);
   if (!result.ok() && what != nullptr && what->handler == service::health)
     output_ = msg::json_object().text("health", "false").text("reason", result.message).take();
@@ -200,7 +210,7 @@ void rpc::finish(const status& result) {
 }
 
 void rpc::close() {
-  closed_ = true;
+  over_ = closed_ = true;
   wake();
 }
 

@@ -1,5 +1,5 @@
 // One call between its connection and the actor that serves it. The connection outlives the actor's restarts, so the
-// two share only this object. Event loop only.
+// two share only this object. On the connection's loop, unless noted.
 #pragma once
 
 #include "actors/etcd/methods.hpp"
@@ -63,8 +63,8 @@ public:
   const runtime::clock::time_point began = runtime::clock::now();
   runtime::latency_buckets* latencies = nullptr; ///< gets its duration; null for streams and logins
 
-  /// Sets `what` and `credentials` from the headers. Throws status.
-  void route();
+  /// Sets `what` and `credentials` from the headers. False if it has refused the call instead.
+  [[nodiscard]] bool route();
 
   // For the actor.
 
@@ -81,8 +81,10 @@ public:
   void finish(const status& result);
   /// The client has not taken the last responses yet.
   [[nodiscard]] bool is_congested() const { return unsent().size() >= msg::budgets().etcd_uncounted / 2; }
-  /// Nothing more can be sent.
-  [[nodiscard]] bool is_over() const { return closed_ || result_.has_value(); }
+  /// Nothing more can be sent. Any thread.
+  [[nodiscard]] bool is_over() const { return over_; }
+  /// Empty until admit() has got one.
+  [[nodiscard]] const std::string& user() const { return user_; }
 
   /// Input, sent output and the end of the call each raise the version.
   [[nodiscard]] std::uint64_t version() const { return events_.version(); }
@@ -109,6 +111,7 @@ public:
   void drain();
 
 private:
+  void take_credentials();
   /// Of the first message; 0 if that is not known.
   [[nodiscard]] std::size_t announced_size() const;
   [[nodiscard]] status worded_for_retry(status error) const;
@@ -118,7 +121,8 @@ private:
   virtual void request_input() = 0;
   /// There is more to send, or a result.
   virtual void flush() = 0;
-  virtual bool belongs_to(const std::string& user) = 0;
+  /// Counts the connection for that user. If the user has too many, it is drained a moment later.
+  virtual void belongs_to(const std::string& user) = 0;
 
   runtime::watched_value<bool> events_;
   std::string input_;
@@ -135,6 +139,7 @@ private:
   bool input_ended_ = false;
   bool responded_ = false;
   bool closed_ = false;
+  std::atomic<bool> over_ = false;
   bool measured_ = false;
 };
 using rpc_ptr = std::shared_ptr<rpc>;

@@ -41,21 +41,25 @@ void report_quota(const head_record& head) {
 
 } // namespace
 
-server::server(etcd_parts parts, std::shared_ptr<client_budgets> budgets,
-               std::shared_ptr<runtime::task_scope> tasks, std::function<void()> on_failure)
+server::server(etcd_parts parts, std::shared_ptr<loop_set> loops, std::shared_ptr<runtime::task_scope> tasks,
+               std::function<void()> on_failure)
     : tasks_(std::move(tasks)), executor_(tasks_->executor()), on_failure_(std::move(on_failure)),
-      shared_(std::move(parts), std::move(budgets),
+      shared_(std::move(parts), std::move(loops),
               [this](runtime::label name, runtime::task work) { start_background(name, std::move(work)); }) {}
 
-void server::open() {
-  start_background("cluster role", follow_role(*shared_.parts.node.routing));
-  start_background("pair role", follow_role(*shared_.parts.node.place));
-  start_background("sequencer", sequencer_.run());
-  start_background("lease renewals", sequencer_.renew_leases());
-  for (const auto lane : call_lanes)
-    start_background("forwarder", forwarder_.send_batches(lane));
-  start_background("forwarder timeouts", forwarder_.cancel_late_batches());
+void server::open(bool is_primary) {
   start_background("watch events", watches_.follow_store());
+  start_background("traces", shared_.traces.deliver(shared_.parts.node, shared_.loops->first_loop));
+  if (!is_primary)
+    return;
+  auto& own = primary_.emplace(shared_, executor_);
+  shared_.primary = &own;
+  start_background("cluster role", follow_role());
+  start_background("sequencer", own.writes.run());
+  start_background("lease renewals", own.writes.renew_leases());
+  for (const auto lane : call_lanes)
+    start_background("forwarder", own.forwards.send_batches(lane));
+  start_background("forwarder timeouts", own.forwards.cancel_late_batches());
   start_background("port announcement", announce());
   start_background("quota check", watch_quota());
 }
@@ -78,13 +82,22 @@ void server::start(const rpc_ptr& call) {
   });
 }
 
-template <class Value>
-runtime::task server::follow_role(runtime::watched_value<Value>& watched) {
-  for (;;) {
-    const auto seen = watched.version();
-    shared_.role.update();
-    queue_.wake_all();
-    co_await watched.changed(seen, runtime::clock::time_point::max());
+void server::start_work(const primary_work& work, runtime::task_handler done) {
+  runtime::spawn(
+      executor_, run_work(work),
+      [self = shared_from_this(), done = std::move(done)](const std::exception_ptr& thrown) { done(thrown); },
+      {"work of another loop"});
+}
+
+runtime::task server::run_work(const primary_work& work) {
+  note_role();
+  co_await work(*shared_.primary);
+}
+
+runtime::task server::follow_role() {
+  for (auto& changes = shared_.role.changes;;) {
+    shared_.primary->queue.wake_all();
+    co_await changes.changed(changes.version(), runtime::clock::time_point::max());
   }
 }
 
@@ -120,6 +133,7 @@ runtime::task server::watch_quota() {
     if (const auto state = co_await shared_.source.applied()) {
       head_ = state->keys.head;
       report_quota(head_);
+      shared_.loops->history.trim(head_);
     }
     co_await runtime::sleep_for(std::chrono::seconds(1));
   }
@@ -132,8 +146,8 @@ boost::asio::awaitable<status> server::run_as_system(pb::Request request) {
     const auto queued = std::make_shared<queued_call>();
     *queued->call.mutable_request() = std::move(request);
     queued->call.mutable_credentials()->set_system(true);
-    queue_.push(queued);
-    co_await queue_.wait_for(queued);
+    shared_.primary->queue.push(queued);
+    co_await shared_.primary->queue.wait_for(queued);
     queued->require_success();
   } catch (const status& error) {
     co_return error;
@@ -145,8 +159,10 @@ boost::asio::awaitable<status> server::run_as_system(pb::Request request) {
 void server::describe_state(runtime::actor_state& out) const {
   if (!shared_.role.has_leader())
     out.waits_for({"an active member", "consensus"}, runtime::actor_state::routine);
-  const auto& used = *shared_.budgets;
+  const auto& used = shared_.loops->budgets;
   out.add("role", "{}", serving::name_of(shared_.parts.node.role()));
+  if (!primary_)
+    return;
   out.add("keys", "revision {}, compacted {}, {} of {} bytes", head_.revision, head_.compacted,
           head_.live_bytes, head_.quota);
   out.add("clients", "{} calls, {} watches, {} renewal streams", used.calls.bytes(), used.watches.bytes(),

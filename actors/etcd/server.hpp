@@ -1,9 +1,8 @@
-// One run of the etcd actor: it logs calls in and hands them to the part that answers them. Event loop only.
+// One run of a loop's actor: it logs calls in and hands them to the part that answers them. That loop only.
 #pragma once
 
+#include "actors/etcd/primary_parts.hpp"
 #include "actors/etcd/watch_service.hpp"
-#include "actors/etcd/writes/forwarder.hpp"
-#include "actors/etcd/writes/sequencer.hpp"
 #include "actors/runtime/inspection/actor_state.hpp"
 #include "etcd/validate.hpp"
 
@@ -12,36 +11,35 @@ namespace holdfast::etcd {
 class server : public std::enable_shared_from_this<server> {
 public:
   /// `on_failure` is called when a background task has thrown.
-  server(etcd_parts parts, std::shared_ptr<client_budgets> budgets,
-         std::shared_ptr<runtime::task_scope> tasks, std::function<void()> on_failure);
+  server(etcd_parts parts, std::shared_ptr<loop_set> loops, std::shared_ptr<runtime::task_scope> tasks,
+         std::function<void()> on_failure);
 
   /// Starts the background tasks. Called once.
-  void open();
+  void open(bool is_primary);
   void describe_state(runtime::actor_state& out) const;
   void note_change() { shared_.source.note_change(); }
+  void note_role() { shared_.role.update(); }
 
   void start(const rpc_ptr& call);
-  runtime::task receive_forwarded(std::shared_ptr<net::http_exchange> exchange) {
-    return forwarder_.receive(std::move(exchange));
-  }
+  // These two are for the primary loop.
+  void start_work(const primary_work& work, runtime::task_handler done);
   /// Runs a request of Holdfast's own.
   boost::asio::awaitable<status> run_as_system(pb::Request request);
 
 private:
   void start_background(runtime::label name, runtime::task work);
-  template <class Value>
-  runtime::task follow_role(runtime::watched_value<Value>& watched);
+  runtime::task follow_role();
+  runtime::task run_work(const primary_work& work);
   runtime::task announce();
   runtime::task watch_quota();
 
   runtime::task serve(rpc_ptr call);
   runtime::task await_service(rpc& call);
   boost::asio::awaitable<account_ptr> log_in(rpc& call);
-  boost::asio::awaitable<call_ptr> parse(const rpc_ptr& call, const account& who, std::string bytes);
-  runtime::task serve_keyspace(const rpc_ptr& call, const account& who);
-  runtime::task serve_read(rpc& call, const pb::Request& request, request_class kind);
-  runtime::task serve_keep_alive(const rpc_ptr& call, const account& who);
-  runtime::task send_result(rpc& call, call_ptr queued);
+  boost::asio::awaitable<call_ptr> parse(const rpc_ptr& call, std::string bytes);
+  runtime::task serve_keyspace(const rpc_ptr& call);
+  runtime::task serve_read(const rpc_ptr& call, const pb::Request& request, request_class kind);
+  runtime::task serve_keep_alive(const rpc_ptr& call);
   runtime::task serve_information(rpc& call);
   runtime::task serve_login(rpc& call);
   runtime::task serve_health(rpc& call);
@@ -51,9 +49,7 @@ private:
   std::function<void()> on_failure_;
   head_record head_; ///< as watch_quota() last saw it
   context shared_;
-  call_queue queue_{shared_.role};
-  sequencer sequencer_{shared_, queue_};
-  forwarder forwarder_{shared_, queue_, executor_};
+  std::optional<primary_parts> primary_;
   watch_service watches_{shared_};
 };
 

@@ -7,7 +7,6 @@
 #include "actors/etcd/plantable.hpp"
 #include "actors/runtime/inspection/waits.hpp"
 #include "actors/serving/port_metrics.hpp"
-#include "actors/serving/write_book.hpp"
 #include "etcd/execute.hpp"
 #include "etcd/import.hpp"
 
@@ -26,10 +25,15 @@ void send_message(rpc& call, const google::protobuf::Message& message) {
   call.send(encode(message, call.headers.how, false));
 }
 
+void send_result(rpc& call, queued_call& queued) {
+  call.send(std::move(*queued.result.mutable_response()), std::move(queued.response_memory));
+}
+
 } // namespace
 
 runtime::task server::serve(rpc_ptr call) {
   runtime::name_task(call->what->task_name(), call->origin->peer);
+  note_role(); // the call may have overtaken the notice of a change
   status result;
   account_ptr who;
   try {
@@ -41,12 +45,12 @@ runtime::task server::serve(rpc_ptr call) {
       who = co_await log_in(*call);
     if (who)
       runtime::set_task_user(who->name());
-    call->admit(*shared_.budgets, who ? who->name() : std::string());
+    call->admit(shared_.loops->budgets, who ? who->name() : std::string());
     const auto handler = call->what->handler;
     if (handler == service::keyspace)
-      co_await serve_keyspace(call, *who);
+      co_await serve_keyspace(call);
     else if (handler == service::keep_alive)
-      co_await serve_keep_alive(call, *who);
+      co_await serve_keep_alive(call);
     else if (handler == service::watch)
       co_await watches_.serve(call, who);
     else if (handler == service::authenticate)
@@ -71,7 +75,7 @@ runtime::task server::await_service(rpc& call) {
   const auto handler = call.what->handler;
   if (handler != service::health && handler != service::version) {
     try {
-      call.admit(*shared_.budgets, {});
+      call.admit(shared_.loops->budgets, {});
       co_await node.await_decision(serving::need::local_data);
     } catch (const status&) { // too many are waiting; the error below names the cause
     }
@@ -96,7 +100,7 @@ awaitable<account_ptr> server::log_in(rpc& call) {
       refusal = error;
     }
   }
-  call.admit(*shared_.budgets, {});
+  call.admit(shared_.loops->budgets, {});
   state = co_await shared_.source.confirmed(runtime::clock::now() + account_delay);
   // Clients log in again after an invalid token, but give up after a denial. A standby can never confirm one.
   if (!state && refusal.number == code::permission_denied && !shared_.role.follows_in_pair())
@@ -106,8 +110,8 @@ awaitable<account_ptr> server::log_in(rpc& call) {
   co_return shared_.accounts.identify(*state, call.credentials);
 }
 
-awaitable<call_ptr> server::parse(const rpc_ptr& call, const account& who, std::string bytes) {
-  auto queued = std::make_shared<queued_call>();
+awaitable<call_ptr> server::parse(const rpc_ptr& call, std::string bytes) {
+  auto queued = shared_.make_call(call, call->headers.how);
   auto& request = *queued->call.mutable_request();
   auto& target = *pb::Request::GetReflection()->MutableMessage(
       &request, pb::Request::descriptor()->FindFieldByNumber(call->what->request_field));
@@ -116,71 +120,48 @@ awaitable<call_ptr> server::parse(const rpc_ptr& call, const account& who, std::
     decode(bytes, how, target);
     validate(request);
   };
-  co_await shared_.compute(who.name(), work);
-  *queued->call.mutable_credentials() = call->credentials;
-  queued->call.set_json(how == encoding::json);
-  queued->call.set_member_id(shared_.role.member_id());
-  queued->user = who.name();
-  queued->client = call;
+  co_await shared_.compute(call->user(), work);
   co_return queued;
 }
 
-runtime::task server::serve_keyspace(const rpc_ptr& call, const account& who) {
+runtime::task server::serve_keyspace(const rpc_ptr& call) {
   auto bytes = co_await call->sole_message();
-  const auto queued = co_await parse(call, who, std::move(bytes));
+  const auto queued = co_await parse(call, std::move(bytes));
   const auto kind = classify(queued->call.request());
   const bool writes = is_write(queued->call.request());
   auto& times = serving::etcd_port_metrics.direct;
   call->latencies = writes ? &times.write : &times.read;
   if (!writes)
-    shared_.parts.node.writes->count_read();
+    shared_.traces.count_read();
   if (kind == request_class::serializable_read ||
       (kind == request_class::linearizable_read && !shared_.role.follows_in_pair())) {
-    co_await serve_read(*call, queued->call.request(), kind);
-    co_return trace_call(shared_.parts.node, *queued, false);
+    co_await serve_read(call, queued->call.request(), kind);
+    co_return shared_.traces.note(*queued, false);
   }
-  // The sequencer records what it commits. Only this member sees every way in which the call can fail.
-  audit::pending_entry failure(writes && audit::records_writes() ? audit_entry_of(*queued, false)
-                                                                 : audit::entry());
-  try {
-    queue_.push(queued);
-    co_await send_result(*call, queued);
-    failure.what.changes.clear();
-  } catch (const status& error) {
-    if (error.kind != error_kind::outcome_unknown)
-      failure.what.result = audit::outcome::not_done;
-    throw;
-  }
+  co_await shared_.submit(queued);
+  send_result(*call, *queued);
 }
 
-runtime::task server::serve_read(rpc& call, const pb::Request& request, request_class kind) {
-  // A standby applies a write before the active node does, so its clients may know of it already.
-  if (kind == request_class::linearizable_read && shared_.role.is_paired())
-    co_await sequencer_.await_writes();
-  const auto state = co_await shared_.source.read(consistency_for(kind));
-  const auto who = shared_.accounts.identify(*state, call.credentials);
+runtime::task server::serve_read(const rpc_ptr& call, const pb::Request& request, request_class kind) {
+  const auto consistency = consistency_for(kind);
+  auto reading = consistency == msg::consistency::linear && shared_.role.is_paired()
+                     ? shared_.read_current(call, range_of(request.range()))
+                     : shared_.source.read(consistency);
+  const auto state = co_await std::move(reading);
+  const auto who = shared_.accounts.identify(*state, call->credentials);
   const caller from{*who, shared_.role.member_id()};
-  const auto how = call.headers.how;
+  const auto how = call->headers.how;
   const std::function<std::string()> read = [&] {
     auto keys = state->keys;
     return encode(*execute(keys, request, from), how, false);
   };
-  const bool sent = co_await shared_.send_read(call, who->name(), read, call_patience);
+  const bool sent = co_await shared_.send_read(*call, read, call_patience);
   if (!sent)
     throw status(errors::overloaded);
 }
 
-runtime::task server::send_result(rpc& call, call_ptr queued) {
-  co_await queue_.wait_for(queued);
-  auto& result = queued->result;
-  if (result.cluster_id() != 0)
-    shared_.source.note_revision(result.cluster_id(), result.revision());
-  queued->require_success();
-  call.send(std::move(*result.mutable_response()), std::move(queued->response_memory));
-}
-
 // A client renews all its leases on one stream, so those that have arrived are confirmed together.
-runtime::task server::serve_keep_alive(const rpc_ptr& call, const account& who) {
+runtime::task server::serve_keep_alive(const rpc_ptr& call) {
   while (!call->is_over() && !call->input_is_over()) {
     const auto seen = call->version();
     std::vector<call_ptr> renewals;
@@ -189,12 +170,21 @@ runtime::task server::serve_keep_alive(const rpc_ptr& call, const account& who) 
       if (!message)
         break;
       std::string bytes(*message);
-      auto renewal = co_await parse(call, who, std::move(bytes));
+      auto renewal = co_await parse(call, std::move(bytes));
       renewal->call.mutable_request()->DiscardUnknownFields(); // the queue holds only the ID
-      queue_.push(renewals.emplace_back(std::move(renewal)));
+      renewals.push_back(std::move(renewal));
     }
-    for (const auto& renewal : renewals)
-      co_await send_result(*call, renewal);
+    for (const auto& renewal : renewals) {
+      const primary_work run = [&](primary_parts& on) {
+        if (renewal == renewals.front())
+          std::ranges::for_each(renewals, [&on](const call_ptr& one) { on.queue.push(one); });
+        return on.queue.wait_for(renewal);
+      };
+      co_await shared_.on_primary(run);
+      renewal->require_success();
+      shared_.loops->note_revision(renewal->result.cluster_id(), renewal->result.revision());
+      send_result(*call, *renewal);
+    }
     if (renewals.empty() && !call->input_is_over()) {
       runtime::note_wait("the next renewal");
       co_await call->changed(seen, runtime::clock::time_point::max());

@@ -22,7 +22,7 @@ public:
   stream(watch_service& service, rpc& call, account_ptr who)
       : service_(service), shared_(service.shared_), call_(call), who_(std::move(who)),
         watches_(service.index_, shared_.role.member_id(), [&call] { call.wake(); }),
-        watch_share_(shared_.budgets->watches, who_->name()),
+        watch_share_(shared_.loops->budgets.watches, who_->name()),
         entry_(service.streams_.insert(service.streams_.end(), &call)) {}
   ~stream() { service_.streams_.erase(entry_); }
   stream(const stream&) = delete;
@@ -127,13 +127,13 @@ private:
     const auto limit = service_.index_.revision();
     const auto member_id = shared_.role.member_id();
     const std::function<std::string()> read = [&] {
-      batch = read_events(state->keys, *next, limit, member_id);
+      batch = read_events(state->keys, *next, limit, member_id, &shared_.loops->history);
       std::string bytes;
       for (auto& response : batch.responses) // advance() needs only their number
         bytes += encode(std::exchange(response, {}), call_.headers.how, true);
       return bytes;
     };
-    const bool sent = co_await shared_.send_read(call_, who_->name(), read, check_interval);
+    const bool sent = co_await shared_.send_read(call_, read, check_interval);
     if (!sent)
       co_return true;
     watches_.advance(batch);

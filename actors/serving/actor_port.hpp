@@ -1,5 +1,5 @@
 // Connects a listener, which lives as long as the daemon, with the current run of the actor that serves it.
-// First request loop only.
+// On the actor's loop only.
 #pragma once
 
 #include "actors/runtime/tasks.hpp"

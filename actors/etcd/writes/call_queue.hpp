@@ -1,5 +1,5 @@
 // The calls that only the active member can answer. The sequencer takes them on that member, and the forwarder on all
-// others, so they survive a change of role. Event loop only.
+// others, so they survive a change of role. Primary loop only.
 #pragma once
 
 #include "actors/audit/rules.hpp"

@@ -2,6 +2,7 @@
 
 #include "actors/etcd/call_records.hpp"
 #include "actors/etcd/etcd_actor.hpp"
+#include "actors/etcd/primary_parts.hpp"
 #include "actors/runtime/inspection/waits.hpp"
 #include "actors/serving/member_client.hpp"
 #include "crypto/digest.hpp"
@@ -33,10 +34,27 @@ void parse_batch(const std::string& bytes, std::size_t units, google::protobuf::
 
 } // namespace
 
-net::http_response forward_refusal(unsigned number) {
-  net::http_response out;
-  out.status = number;
-  return out;
+runtime::task serve_forwarded(std::shared_ptr<loop_set> loops, std::shared_ptr<net::http_exchange> exchange) {
+  const auto life = loops->life.lock();
+  const auto& head = exchange->head();
+  std::optional<std::string> body;
+  net::http_response response;
+  response.status = http_status::service_unavailable;
+  const primary_work receive = [&](primary_parts& on) { return on.forwards.receive(head, body, response); };
+  try {
+    bool trusted = !head.peer_node.empty();
+    if (!trusted && !loops->is_suspended()) { // a node of a pair has no member certificate
+      co_await loops->on_primary(receive);
+      trusted = response.status != http_status::forbidden && exchange->belongs_to(forwarder_name);
+    }
+    if (trusted)
+      body = co_await exchange->read_body(longest_post);
+    if (body && !loops->is_suspended())
+      co_await loops->on_primary(receive);
+  } catch (const std::exception&) { // the status tells whether a call may have been done
+    response.body.clear();
+  }
+  co_await exchange->respond(std::move(response));
 }
 
 const std::string& forwarder::key_in(const store_state& state) {
@@ -201,7 +219,8 @@ awaitable<bool> forwarder::take_results(const std::vector<call_ptr>& batch, cons
     const bool unavailable = static_cast<code>(call->result.code()) == code::unavailable;
     call->kind = unavailable ? error_kind::outcome_unknown : error_kind::other; // kinds are not transmitted
     try {
-      call->response_memory = shared_.budgets->reserve_response(call->user, call->result.response().size());
+      call->response_memory =
+          shared_.loops->budgets.reserve_response(call->user, call->result.response().size());
     } catch (const status&) { // it has been done, but its response is lost
       call->set_error(errors::timed_out);
     }
@@ -209,7 +228,7 @@ awaitable<bool> forwarder::take_results(const std::vector<call_ptr>& batch, cons
       again.push_back(call);
       continue;
     }
-    trace_call(shared_.parts.node, *call, true);
+    shared_.traces.note(*call, true);
     call->complete();
   }
   if (!again.empty())
@@ -239,22 +258,20 @@ runtime::task forwarder::cancel_late_batches() {
   }
 }
 
-runtime::task forwarder::receive(std::shared_ptr<net::http_exchange> exchange) {
-  const auto& head = exchange->head();
+runtime::task forwarder::receive(const net::http_head& head, const std::optional<std::string>& body,
+                                 net::http_response& response) {
   runtime::name_task("forwarded batch");
   const auto& role = shared_.role;
   auto state = co_await shared_.source.applied();
   const bool from_member = state && !key_in(*state).empty() &&
                            net::same_secret(head.header(key_header), key_) &&
-                           (role.routing().clustered ? role.routing().members.contains(head.peer_node)
-                                                     : exchange->belongs_to(forwarder_name));
+                           (!role.routing().clustered || role.routing().members.contains(head.peer_node));
   state.reset();
-  auto response = forward_refusal(from_member ? http_status::service_unavailable : http_status::forbidden);
-  std::optional<std::string> body;
-  if (from_member)
-    body = co_await exchange->read_body(longest_post);
-  if (!body || !role.is_active())
-    co_return co_await exchange->respond(std::move(response));
+  if (!from_member)
+    response.status = http_status::forbidden;
+  if (!from_member || !body || !role.is_active())
+    co_return;
+  response.status = http_status::gateway_timeout; // if it is interrupted
   pb::Calls calls;
   const std::function<void()> parse = [&] { parse_batch(*body, body->size() / 4, calls); };
   co_await shared_.compute(forwarder_name, parse);
@@ -274,10 +291,9 @@ runtime::task forwarder::receive(std::shared_ptr<net::http_exchange> exchange) {
     co_await queue_.wait_for(call);
     *results.add_results() = std::move(call->result);
   }
-  response.status = http_status::ok;
   response.content_type = "application/x-protobuf";
   response.body = results.SerializeAsString();
-  co_await exchange->respond(std::move(response));
+  response.status = http_status::ok;
 }
 
 } // namespace holdfast::etcd

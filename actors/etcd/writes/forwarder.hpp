@@ -2,7 +2,7 @@
 //
 // The body is a pb::Calls, and the response a pb::Results. The active member judges each call's credentials. The sender
 // proves that it is a member with a key derived from the replicated token secret, and in a cluster also with its
-// certificate. A call that may have been done is never sent again. Event loop only.
+// certificate. A call that may have been done is never sent again. Primary loop only.
 #pragma once
 
 #include "actors/etcd/context.hpp"
@@ -14,7 +14,8 @@
 
 namespace holdfast::etcd {
 
-[[nodiscard]] net::http_response forward_refusal(unsigned number);
+/// The handler on the API port. First request loop.
+runtime::task serve_forwarded(std::shared_ptr<loop_set> loops, std::shared_ptr<net::http_exchange> exchange);
 
 class forwarder {
 public:
@@ -25,8 +26,9 @@ public:
   runtime::task send_batches(call_lane lane);
   runtime::task cancel_late_batches();
 
-  /// On the active member.
-  runtime::task receive(std::shared_ptr<net::http_exchange> exchange);
+  /// On the active member. Without a body it only checks the sender.
+  runtime::task receive(const net::http_head& head, const std::optional<std::string>& body,
+                        net::http_response& response);
 
 private:
   struct flight {

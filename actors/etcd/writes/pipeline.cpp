@@ -122,7 +122,7 @@ runtime::task pipeline::release(const batch& own, const std::vector<call_ptr>& c
       if (!finished)
         call->set_error(errors::timed_out);
     }
-    trace_call(shared_.parts.node, *call, false);
+    shared_.traces.note(*call, false);
     call->complete();
   }
 }

@@ -230,7 +230,8 @@ runtime::task sequencer::evaluate(const store_state& state, keyspace& keys, queu
                                       request.has_lease_keep_alive()));
     };
     co_await compute_on(worker, urgent_work, sequencer_name, work);
-    call.response_memory = shared_.budgets->reserve_response(who->name(), call.result.response().size());
+    call.response_memory =
+        shared_.loops->budgets.reserve_response(who->name(), call.result.response().size());
   } catch (const status& error) {
     keys.roll_back(before);
     call.set_error(error);

@@ -2,7 +2,7 @@
 //
 // It evaluates the next batch while earlier ones are in the pipeline. After a failure it waits for all of them.
 //
-// Lease renewals change nothing in the keyspace, so a second task answers them without waiting for a batch. Event loop only.
+// Lease renewals change nothing in the keyspace, so a second task answers them without waiting for a batch. Primary loop only.
 #pragma once
 
 #include "actors/etcd/writes/pipeline.hpp"

@@ -21,12 +21,23 @@ std::shared_ptr<const net::client_authority> load_client_ca(const settings& opti
   }
 }
 
+/// A connection stays on its loop, so their number cannot follow the load. The other cores are for the log and the API.
+std::size_t etcd_loop_count(const settings& options, const net::loop_pool::options& request_loops) {
+  if (!options.core_thread)
+    return 0;
+  return request_loops.by_load ? std::max<std::size_t>(request_loops.most / 2, 1) : request_loops.most;
+}
+
 } // namespace
 
 void service::listen_for_etcd(const net::http_limits& limits) {
   if (!settings_.serves_etcd())
     return;
-  etcd_listener_ = std::make_shared<api::etcd_listener>(loop_.context().get_executor());
+  std::vector<boost::asio::io_context*> own(etcd_loop_count(settings_, request_loops_));
+  for (std::size_t at = 0; at < own.size(); ++at)
+    own[at] = &loops_->add_dedicated(at == 0 ? "etcd" : "etcd " + std::to_string(at + 1));
+  etcd_listener_ = std::make_shared<api::etcd_listener>(host_.system(), directory_, loop_.context(), own,
+                                                        serving_, instances_);
   listener_->add_path(std::string(api::etcd_forward_path), etcd_listener_->forward_handler());
   const auto offer = [this](serving::listener one) {
     msg::log_line("etcd_offered")
@@ -48,21 +59,22 @@ node::child_group service::etcd_child() {
   child.name = "etcd";
   child.members = {"etcd"};
   child.start = [this] {
-    etcd::etcd_parts parts{.store = store_for(loop_.context()),
-                           .node = serving_,
-                           .ask = host_.ask(),
-                           .logins = api_.handle(),
-                           .name = node_name(settings_, with_.host),
-                           .port = settings_.etcd_port,
-                           .quota = settings_.etcd_quota,
-                           .history = settings_.etcd_history,
-                           .life = instances_,
-                           .tracker = tracker_};
-    const auto made =
-        api::start_etcd(host_.system(), directory_->open("etcd", "node"), etcd_listener_, std::move(parts));
-    feed_->subscribe(made.address());
-    etcd_.aim(made);
-    return std::vector<caf::actor>{caf::actor_cast<caf::actor>(made)};
+    const auto made = etcd_listener_->start_actors([this](boost::asio::io_context& loop) {
+      return etcd::etcd_parts{.store = store_for(loop),
+                              .node = serving_,
+                              .ask = host_.ask(),
+                              .logins = api_.handle(),
+                              .name = node_name(settings_, with_.host),
+                              .port = settings_.etcd_port,
+                              .quota = settings_.etcd_quota,
+                              .history = settings_.etcd_history,
+                              .life = instances_,
+                              .tracker = tracker_};
+    });
+    for (const auto& one : made)
+      feed_->subscribe(one.address());
+    etcd_.aim(made.front());
+    return std::vector<caf::actor>{caf::actor_cast<caf::actor>(made.front())};
   };
   child.stopped = [this] { etcd_.aim(nullptr); };
   return child;
