@@ -129,6 +129,12 @@ public:
   }
 
   void belongs_to(const std::string& user) {
+    if (user_.empty()) {
+      const nghttp2_settings_entry more{NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, limits::streams_after_login};
+      nghttp2_submit_settings(raw(), NGHTTP2_FLAG_NONE, &more, 1);
+      schedule_write();
+    }
+    frame_credit_ += credit_per_sent_frame; // also a call that waits has window updates, and may be cancelled
     if (user_ != user)
       belongs_to_(user_ = user);
   }
@@ -147,7 +153,7 @@ private:
       nghttp2_option_set_no_auto_window_update(out, 1);
       nghttp2_option_set_no_closed_streams(out, 1);
       // The default of 33 a second is too low for clients that cancel watches.
-      nghttp2_option_set_stream_reset_rate_limit(out, limits::control_frame_burst,
+      nghttp2_option_set_stream_reset_rate_limit(out, limits::streams_after_login,
                                                  limits::control_frames_per_s);
       return out;
     }();
@@ -307,10 +313,12 @@ private:
     const auto now = runtime::clock::now();
     const std::chrono::duration<double> elapsed = now - std::exchange(credited_at_, now);
     frame_credit_ = std::min<double>(frame_credit_ + elapsed.count() * limits::control_frames_per_s,
-                                     limits::control_frame_burst);
+                                     limits::control_frame_burst +
+                                         credit_per_sent_frame * static_cast<double>(calls_.size()));
     const auto taken =
         nghttp2_session_mem_recv(raw(), reinterpret_cast<const std::uint8_t*>(bytes.data()), bytes.size());
-    if (taken >= 0 && nghttp2_session_get_outbound_queue_size(raw()) <= most_queued_frames)
+    if (taken >= 0 &&
+        nghttp2_session_get_outbound_queue_size(raw()) <= most_queued_frames + 2 * calls_.size())
       return schedule_write();
     const bool floods = taken >= 0 || frame_credit_ < 0 || taken == NGHTTP2_ERR_FLOODED;
     nghttp2_session_terminate_session(raw(), floods ? NGHTTP2_ENHANCE_YOUR_CALM : NGHTTP2_PROTOCOL_ERROR);

@@ -51,8 +51,10 @@ void rpc::admit(client_budgets& budgets, const std::string& user) {
   }
   if (!closed_)
     belongs_to(user);
-  call_share_ =
-      take_share(what->handler == service::keep_alive ? budgets.renewal_calls : budgets.calls, user, 1);
+  call_share_ = take_share(what->handler == service::keep_alive ? budgets.renewal_calls
+                           : what->is_long()                    ? budgets.long_calls
+                                                                : budgets.calls,
+                           user, 1);
   input_share_.emplace(budgets.requests, user);
   announced_ = &budgets.announced;
   user_ = user;
@@ -201,6 +203,11 @@ void rpc::finish(const status& result) {
     return;
   over_ = true;
   result_ = worded_for_retry(result);
+  if (user_.empty()) { // no budget counts it, and it stays until its client reads the refusal
+    for (auto* text : {&headers.path, &headers.token, &headers.verb, &input_, credentials.mutable_token()})
+      std::string().swap(*text);
+    taken_ = 0;
+  }
   if (!result.ok() && what != nullptr && what->handler == service::health)
     output_ = msg::json_object().text("health", "false").text("reason", result.message).take();
   else if (!result.ok() && headers.how == encoding::json)

@@ -27,6 +27,10 @@ struct client_budgets {
   /// Renewals and health checks count apart, so that other calls cannot keep them out.
   net::byte_budget renewal_calls{limits::calls_per_user, limits::calls};
   net::byte_budget health_calls{limits::anonymous_calls_per_address, limits::anonymous_calls};
+  /// Watch streams and waits for locks. Each has buffers that are not counted, so a small host takes fewer.
+  std::size_t long_calls_each = std::max(
+      limits::calls_per_user, limits::long_calls_per_user* msg::budgets().etcd_uncounted / free_bytes);
+  net::byte_budget long_calls{long_calls_each, 2 * long_calls_each};
   net::byte_budget watches{limits::watches_per_user, limits::watches};
   msg::memory_budgets::shared buffers = msg::budgets().etcd_buffers;
   net::byte_budget requests{buffers.each, buffers.all};

@@ -165,8 +165,8 @@ void server::describe_state(runtime::actor_state& out) const {
     return;
   out.add("keys", "revision {}, compacted {}, {} of {} bytes", head_.revision, head_.compacted,
           head_.live_bytes, head_.quota);
-  out.add("clients", "{} calls, {} watches, {} renewal streams", used.calls.bytes(), used.watches.bytes(),
-          used.renewal_calls.bytes());
+  out.add("clients", "{} calls, {} watches, {} renewal streams", used.calls.bytes() + used.long_calls.bytes(),
+          used.watches.bytes(), used.renewal_calls.bytes());
   out.add("buffers", "{} bytes of requests, {} of unread responses", used.requests.bytes(),
           used.responses.bytes());
 }

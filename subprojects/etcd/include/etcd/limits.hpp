@@ -37,6 +37,9 @@ inline constexpr std::uint64_t reserved_leases = 10'000;
 inline constexpr std::uint64_t reserved_leases_per_user = 1000;
 
 inline constexpr std::uint32_t streams_per_connection = 1024;
+/// After a login. More than a user's budgets allow together, so that a call is refused rather than kept waiting.
+inline constexpr std::uint32_t streams_after_login = 65'536;
+inline constexpr std::size_t long_calls_per_user = 32'768; ///< on a large host
 inline constexpr std::size_t header_bytes = 16 * kib;
 inline constexpr std::size_t calls_per_user = 8192;
 inline constexpr std::size_t calls = 16'384;
