@@ -12,6 +12,7 @@ using fields = pb::Request;
 
 constexpr std::array methods{
     method{"KV/Range", "kv/range", service::keyspace, fields::kRangeFieldNumber},
+    method{"KV/RangeStream", "", service::range_stream, fields::kRangeFieldNumber},
     method{"KV/Put", "kv/put", service::keyspace, fields::kPutFieldNumber},
     method{"KV/DeleteRange", "kv/deleterange", service::keyspace, fields::kDeleteRangeFieldNumber},
     method{"KV/Txn", "kv/txn", service::keyspace, fields::kTxnFieldNumber},
@@ -56,7 +57,8 @@ const method& find_method(std::string_view verb, std::string_view path, encoding
       throw status(code::not_found, "this port serves etcd's v3 API, and GET /version and /health");
     if (path.starts_with("kv/lease/")) // the paths of etcd 3.2
       strip_prefix(path, "kv/");
-    found = std::ranges::find(methods, path, &method::gateway_path);
+    if (!path.empty())
+      found = std::ranges::find(methods, path, &method::gateway_path);
   }
   if (found == methods.end())
     throw status(code::unimplemented,

@@ -8,6 +8,7 @@ namespace holdfast::etcd {
 
 enum class service : std::uint8_t {
   keyspace, ///< one pb::Request
+  range_stream,
   keep_alive,
   watch,
   member_status,

@@ -5,6 +5,7 @@
 #include "actors/etcd/call_records.hpp"
 #include "actors/etcd/member_info.hpp"
 #include "actors/etcd/plantable.hpp"
+#include "actors/etcd/services/ranges.hpp"
 #include "actors/runtime/inspection/waits.hpp"
 #include "actors/serving/port_metrics.hpp"
 #include "etcd/execute.hpp"
@@ -47,7 +48,7 @@ runtime::task server::serve(rpc_ptr call) {
       runtime::set_task_user(who->name());
     call->admit(shared_.loops->budgets, who ? who->name() : std::string());
     const auto handler = call->what->handler;
-    if (handler == service::keyspace)
+    if (handler == service::keyspace || handler == service::range_stream)
       co_await serve_keyspace(call);
     else if (handler == service::keep_alive)
       co_await serve_keep_alive(call);
@@ -133,13 +134,20 @@ runtime::task server::serve_keyspace(const rpc_ptr& call) {
   call->latencies = writes ? &times.write : &times.read;
   if (!writes)
     shared_.traces.count_read();
-  if (kind == request_class::serializable_read ||
+  if (kind == request_class::serializable_read || call->what->handler == service::range_stream ||
       (kind == request_class::linearizable_read && !shared_.role.follows_in_pair())) {
     co_await serve_read(call, queued->call.request(), kind);
     co_return shared_.traces.note(*queued, false);
   }
-  co_await shared_.submit(queued);
-  send_result(*call, *queued);
+  try {
+    co_await shared_.submit(queued);
+    co_return send_result(*call, *queued);
+  } catch (const status& error) {
+    if (error.number != code::resource_exhausted || !queued->call.request().has_range())
+      throw;
+  }
+  co_await serve_read(call, queued->call.request(),
+                      kind); // a page that is too large to be forwarded to a standby
 }
 
 runtime::task server::serve_read(const rpc_ptr& call, const pb::Request& request, request_class kind) {
@@ -147,7 +155,11 @@ runtime::task server::serve_read(const rpc_ptr& call, const pb::Request& request
   auto reading = consistency == msg::consistency::linear && shared_.role.is_paired()
                      ? shared_.read_current(call, range_of(request.range()))
                      : shared_.source.read(consistency);
-  const auto state = co_await std::move(reading);
+  auto state = co_await std::move(reading);
+  if (request.has_range()) {
+    auto sending = send_range(shared_, *call, std::exchange(state, nullptr), request.range());
+    co_return co_await std::move(sending);
+  }
   const auto who = shared_.accounts.identify(*state, call->credentials);
   const caller from{*who, shared_.role.member_id()};
   const auto how = call->headers.how;
