@@ -18,6 +18,8 @@ runtime::task compute_on(api::work_pool& workers, const api::work_terms& terms, 
 /// For writes and renewals. The limits on calls bound the work that waits.
 inline const api::work_terms urgent_work{.unlimited = true, .foreground = true};
 
+struct lock_queue;
+
 struct context {
   context(etcd_parts from, std::shared_ptr<loop_set> all, task_starter starter)
       : parts(std::move(from)), loops(std::move(all)), start_task(std::move(starter)),
@@ -59,7 +61,8 @@ struct context {
   keyspace_source source;
   account_cache accounts;
   call_traces traces;
-  net::log_limiter denials{std::chrono::seconds(10), 64}; ///< by user
+  runtime::published<std::shared_ptr<const lock_queue>> last_lock_queue; ///< workers use it too
+  net::log_limiter denials{std::chrono::seconds(10), 64};                ///< by user
 };
 
 /// Lets the loop's other work pass.

@@ -25,6 +25,13 @@ constexpr std::array methods{
     method{"Lease/LeaseTimeToLive", "lease/timetolive", service::keyspace,
            fields::kLeaseTimeToLiveFieldNumber},
     method{"Lease/LeaseLeases", "lease/leases", service::keyspace, fields::kLeaseLeasesFieldNumber},
+    method{"Lock/Lock", "lock/lock", service::lock},
+    method{"Lock/Unlock", "lock/unlock", service::unlock},
+    method{"Election/Campaign", "election/campaign", service::campaign},
+    method{"Election/Proclaim", "election/proclaim", service::proclaim},
+    method{"Election/Resign", "election/resign", service::resign},
+    method{"Election/Leader", "election/leader", service::leader},
+    method{"Election/Observe", "election/observe", service::observe},
     method{"Cluster/MemberList", "cluster/member/list", service::member_list},
     method{"Maintenance/Status", "maintenance/status", service::member_status},
     method{"Maintenance/Alarm", "maintenance/alarm", service::alarm},
@@ -45,7 +52,8 @@ bool strip_prefix(std::string_view& text, std::string_view prefix) {
 const method& find_method(std::string_view verb, std::string_view path, encoding how) {
   const auto* found = methods.end();
   if (how == encoding::grpc) {
-    if (strip_prefix(path, "/etcdserverpb."))
+    if (strip_prefix(path, "/etcdserverpb.") || strip_prefix(path, "/v3lockpb.") ||
+        strip_prefix(path, "/v3electionpb."))
       found = std::ranges::find(methods, path, &method::grpc_path);
   } else {
     path = path.substr(0, path.find('?'));

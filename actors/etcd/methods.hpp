@@ -11,6 +11,13 @@ enum class service : std::uint8_t {
   range_stream,
   keep_alive,
   watch,
+  lock,
+  campaign,
+  unlock,
+  proclaim,
+  resign,
+  leader,
+  observe,
   member_status,
   alarm,
   // These need no login.
@@ -21,7 +28,7 @@ enum class service : std::uint8_t {
 };
 
 struct method {
-  std::string_view grpc_path;    ///< below /etcdserverpb.
+  std::string_view grpc_path;    ///< without its package
   std::string_view gateway_path; ///< below /v3/
   service handler;
   int request_field = 0; ///< of pb::Request
@@ -32,9 +39,14 @@ struct method {
            : handler == service::version ? "/version"
                                          : grpc_path.data();
   }
-  [[nodiscard]] bool streams() const { return handler == service::keep_alive || handler == service::watch; }
+  [[nodiscard]] bool streams() const {
+    return handler == service::keep_alive || handler == service::watch || handler == service::observe;
+  }
+  [[nodiscard]] bool uses_locks() const { return handler >= service::lock && handler <= service::observe; }
   /// It may last for as long as its client likes.
-  [[nodiscard]] bool is_long() const { return streams(); }
+  [[nodiscard]] bool is_long() const {
+    return streams() || handler == service::lock || handler == service::campaign;
+  }
   [[nodiscard]] bool needs_login() const { return handler < service::member_list; }
 };
 

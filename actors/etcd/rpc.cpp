@@ -187,11 +187,12 @@ void rpc::measure(const status& result) const {
     return;
   // A client has left, or is told to open its stream elsewhere.
   const bool ended =
-      result.message == errors::stopped.text && (closed_ || (what != nullptr && what->streams()));
+      result.message == errors::stopped.text && (closed_ || (what != nullptr && what->is_long()));
   const bool full = result.message == errors::no_space.text; // a forwarded result has no kind
-  serving::etcd_port_metrics.count(ended  ? http_status::ok
-                                   : full ? http_status::insufficient_storage
-                                          : http_status_of(result.number));
+  serving::etcd_port_metrics.count(ended                            ? http_status::ok
+                                   : full                           ? http_status::insufficient_storage
+                                   : result.number == code::unknown ? http_status::conflict
+                                                                    : http_status_of(result.number));
   if (latencies != nullptr)
     latencies->add(runtime::clock::now() - began);
 }
@@ -222,7 +223,7 @@ void rpc::close() {
 }
 
 void rpc::drain() {
-  if (what != nullptr && what->streams())
+  if (what != nullptr && what->is_long())
     finish(errors::stopped);
 }
 

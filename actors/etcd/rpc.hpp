@@ -111,7 +111,7 @@ public:
   [[nodiscard]] bool has_responded() const { return responded_; }
   /// The client is gone.
   void close();
-  /// Ends a stream, whose client will open another one. A unary call runs to its end.
+  /// Ends a long call, which its client will repeat. Any other runs to its end.
   void drain();
 
 private:

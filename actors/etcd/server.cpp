@@ -78,7 +78,8 @@ void server::start(const rpc_ptr& call) {
     if (!thrown)
       return;
     log_task_failure(thrown);
-    call->finish(call->what->handler == service::keyspace ? errors::timed_out : errors::stopped);
+    call->finish(call->what->handler == service::keyspace || call->what->uses_locks() ? errors::timed_out
+                                                                                      : errors::stopped);
   });
 }
 

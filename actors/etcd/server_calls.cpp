@@ -5,6 +5,7 @@
 #include "actors/etcd/call_records.hpp"
 #include "actors/etcd/member_info.hpp"
 #include "actors/etcd/plantable.hpp"
+#include "actors/etcd/services/locks.hpp"
 #include "actors/etcd/services/ranges.hpp"
 #include "actors/runtime/inspection/waits.hpp"
 #include "actors/serving/port_metrics.hpp"
@@ -54,6 +55,8 @@ runtime::task server::serve(rpc_ptr call) {
       co_await serve_keep_alive(call);
     else if (handler == service::watch)
       co_await watches_.serve(call, who);
+    else if (call->what->uses_locks())
+      co_await serve_lock_call(shared_, watches_, call);
     else if (handler == service::authenticate)
       co_await serve_login(*call);
     else if (handler == service::health)

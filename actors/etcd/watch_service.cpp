@@ -54,6 +54,42 @@ public:
     }
   }
 
+  awaitable<std::int64_t> await_change(const std::vector<key_range>& ranges, std::uint64_t cluster_id,
+                                       std::int64_t revision) {
+    co_await service_.refresh();
+    const auto accounts = service_.state_->accounts;
+    for (const auto range : ranges) {
+      pb::WatchCreateRequest request;
+      request.set_key(std::string(range.key));
+      request.set_range_end(std::string(range.end));
+      request.set_start_revision(revision + 1);
+      require_read(*who_, range);
+      static_cast<void>(watches_.create(service_.state_->keys, request, *who_));
+    }
+    while (service_.state_->accounts == accounts && service_.state_->keys.head.cluster_id == cluster_id) {
+      if (call_.is_over())
+        throw status(errors::stopped);
+      check_conditions();
+      const auto* next = call_.is_congested() ? nullptr : watches_.next_behind();
+      if (next == nullptr) {
+        runtime::note_wait("a change of the lock");
+        co_await call_.changed(call_.version(), runtime::clock::now() + check_interval);
+        continue;
+      }
+      event_batch batch;
+      const std::function<void()> read = [&, state = service_.state_, limit = service_.index_.revision()] {
+        batch = read_events(state->keys, *next, limit, 0, &shared_.loops->history);
+      };
+      co_await shared_.compute(call_.user(), read, &call_);
+      if (batch.cancelled)
+        co_return service_.state_->keys.head.revision;
+      if (!batch.responses.empty())
+        co_return batch.responses.front().events(0).kv().mod_revision();
+      watches_.advance(batch);
+    }
+    co_return revision;
+  }
+
 private:
   void send(const pb::WatchResponse& response) { call_.send(encode(response, call_.headers.how, true)); }
   void count_watches() { static_cast<void>(watch_share_.resize(watches_.weight())); }
@@ -207,6 +243,14 @@ runtime::task watch_service::follow_store() {
 runtime::task watch_service::serve(rpc_ptr call, account_ptr who) {
   stream served(*this, *call, std::move(who));
   co_await served.run();
+}
+
+awaitable<std::int64_t> watch_service::await_change(rpc& call, const std::vector<key_range>& ranges,
+                                                    std::uint64_t cluster_id, std::int64_t revision) {
+  co_await yield(); // its callers loop
+  auto state = co_await shared_.source.read(msg::consistency::local);
+  stream waiting(*this, call, shared_.accounts.identify(*std::exchange(state, nullptr), call.credentials));
+  co_return co_await waiting.await_change(ranges, cluster_id, revision);
 }
 
 } // namespace holdfast::etcd

@@ -15,6 +15,10 @@ public:
   runtime::task follow_store();
   /// Returns when the client has left. Throws status.
   runtime::task serve(rpc_ptr call, account_ptr who);
+  /// Returns the first revision after `revision` that changes one of the ranges, once the client has read its responses.
+  /// It also returns after a compaction, a restore or a change of permissions. Throws status, also if the client has left.
+  boost::asio::awaitable<std::int64_t> await_change(rpc& call, const std::vector<key_range>& ranges,
+                                                    std::uint64_t cluster_id, std::int64_t revision);
 
 private:
   class stream;

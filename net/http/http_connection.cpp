@@ -477,7 +477,8 @@ void http_connection::watch() {
     self->watching_ = false;
     self->in_.commit(asio::buffer_copy(self->in_.prepare(n), asio::buffer(self->ahead_, n)));
     // Without TLS, a client may close its sending side and still read the response.
-    const bool half_closed = ec == asio::error::eof && !self->context_;
+    // Beside gRPC that cancels the call, as it does in Go's servers.
+    const bool half_closed = ec == asio::error::eof && !self->context_ && !self->shared_->options.http2;
     if (ec && !half_closed)
       self->mark_gone();
     else if (!ec && !self->gone_callbacks_.empty())

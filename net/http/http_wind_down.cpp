@@ -51,9 +51,10 @@ bool http_connection::wind_down(bool patient) {
   if (between_ && !leaving_ && !(patient && recent))
     leave();
   // Transfers and long polls would only delay the move. Their clients resume them.
-  const bool long_running =
-      !idle_ && exchange_ && exchange_->connection != nullptr &&
-      (exchange_->head_.method == http_method::get || !body_done_ || answers_in_pieces_) && !recent;
+  const bool long_running = !idle_ && exchange_ && exchange_->connection != nullptr &&
+                            (exchange_->head_.method == http_method::get || !body_done_ ||
+                             answers_in_pieces_ || (shared_->options.http2 && !gone_callbacks_.empty())) &&
+                            !recent;
   if (long_running)
     reset();
   return long_running;

@@ -10,6 +10,7 @@ namespace holdfast::etcd {
 
 enum class code : std::uint8_t {
   ok = 0,
+  unknown = 2,
   invalid_argument = 3,
   deadline_exceeded = 4,
   not_found = 5,
@@ -60,6 +61,10 @@ inline constexpr known_error invalid_token{code::unauthenticated, "etcdserver: i
 inline constexpr known_error permission_denied{code::permission_denied, "etcdserver: permission denied"};
 inline constexpr known_error no_leader{code::unavailable, "etcdserver: no leader"};
 inline constexpr known_error stopped{code::unavailable, "etcdserver: server stopped"};
+inline constexpr known_error session_expired{code::unknown, "mutex: session is expired"};
+inline constexpr known_error not_elected{code::unknown, "election: not leader"};
+inline constexpr known_error nobody_elected{code::unknown, "election: no leader"};
+inline constexpr known_error missing_leader_key{code::unknown, R"("leader" field must be provided)"};
 inline constexpr known_error not_served{
     code::unavailable, "holdfast: the active member does not serve etcd: set --etcd-port on every member",
     error_kind::not_served};
