@@ -285,7 +285,7 @@ private:
     const auto number = std::to_string(static_cast<int>(result.number));
     const auto message = grpc_message_of(result);
     const std::array fields{header_field(":status", http_status),
-                            header_field("content-type", grpc ? "application/grpc" : "application/json"),
+                            header_field("content-type", call.content_type()),
                             header_field("grpc-status", number), header_field("grpc-message", message)};
     const nghttp2_data_provider body{{}, read_output};
     const bool trailers_only = grpc && !call.has_responded();

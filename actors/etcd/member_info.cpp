@@ -41,9 +41,11 @@ pb::MemberListResponse list_members(const context& shared, const keyspace& keys,
 pb::StatusResponse member_status(const member_role& role, const keyspace& keys) {
   pb::StatusResponse out;
   set_header(keys.head, role.member_id(), *out.mutable_header());
-  out.set_version("3.5.13");
-  out.set_dbsize(static_cast<std::int64_t>(keys.head.bytes));
-  out.set_dbsizeinuse(static_cast<std::int64_t>(keys.head.live_bytes));
+  out.set_version(std::string(reported_version));
+  out.set_storageversion(out.version());
+  out.set_dbsize(
+      std::max<std::int64_t>(static_cast<std::int64_t>(keys.head.bytes), 1)); // etcdctl divides by it
+  out.set_dbsizeinuse(out.dbsize() - static_cast<std::int64_t>(keys.head.bytes - keys.head.live_bytes));
   out.set_dbsizequota(static_cast<std::int64_t>(keys.head.quota));
   out.set_raftindex(keys.view().applied_index());
   out.set_raftappliedindex(keys.view().applied_index());

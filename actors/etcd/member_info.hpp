@@ -5,8 +5,9 @@
 
 namespace holdfast::etcd {
 
-/// The release of etcd whose behavior clients may expect. Kubernetes asks for progress only from 3.5.13 on.
-inline constexpr std::string_view version_document = R"({"etcdserver":"3.5.13","etcdcluster":"3.5.0"})";
+/// The release of etcd whose behavior clients may expect. Review it for each release: kubeadm needs 3.5.24, and etcd's
+/// Go client may refuse all but the last two minor versions. Patroni and APISIX need three plain numbers.
+inline constexpr std::string_view reported_version = "3.7.0";
 
 /// On the cleartext port it lists only that port, because clients move to the listed URLs.
 [[nodiscard]] pb::MemberListResponse list_members(const context& shared, const keyspace& keys,

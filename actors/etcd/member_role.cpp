@@ -43,4 +43,13 @@ bool member_role::has_lost_leader() const {
   return leaderless_since_ && runtime::clock::now() - *leaderless_since_ >= std::chrono::seconds(2);
 }
 
+void member_role::require_service() const {
+  if (parts_.node.role() == serving::role::removed)
+    throw status(code::unavailable, "this node has been removed from its cluster: use another endpoint");
+  if (const auto how = parts_.node.decide(serving::need::local_data); how != serving::decision::serve)
+    throw status(code::unavailable, how == serving::decision::wait
+                                        ? std::string(serving::starting_reason)
+                                        : "this standby has no copy of the data yet: use another endpoint");
+}
+
 } // namespace holdfast::etcd

@@ -26,6 +26,8 @@ public:
   [[nodiscard]] bool has_leader() const { return !leaderless_since_; }
   /// It has had no leader for longer than an election takes.
   [[nodiscard]] bool has_lost_leader() const;
+  /// Throws status unless this member's copy may be read.
+  void require_service() const;
   [[nodiscard]] std::uint64_t member_id() const { return member_id_; }
 
   runtime::watched_value<bool> changes; ///< set by update()

@@ -35,10 +35,54 @@ constexpr std::array methods{
     method{"Cluster/MemberList", "cluster/member/list", service::member_list},
     method{"Maintenance/Status", "maintenance/status", service::member_status},
     method{"Maintenance/Alarm", "maintenance/alarm", service::alarm},
+    method{"Maintenance/Defragment", "maintenance/defragment", service::defragment},
+    method{"Health/Check", "", service::grpc_health},
+    method{"Health/Watch", "", service::grpc_health_watch},
     method{"Auth/Authenticate", "auth/authenticate", service::authenticate},
 };
-constexpr method version_method{"", "", service::version};
-constexpr method health_method{"", "", service::health};
+constexpr std::array http_probes{
+    method{"/version", "", service::version}, method{"/health", "", service::health},
+    method{"/livez", "", service::checks}, method{"/readyz", "", service::checks}};
+
+/// etcd's administrative calls, by the beginnings of their two paths. The first match counts.
+struct replacement {
+  std::string_view grpc_path;
+  std::string_view gateway_path;
+  std::string_view advice;
+};
+constexpr std::array replacements{
+    replacement{"Maintenance/Snapshot", "maintenance/snapshot", "use holdfast backup run"},
+    replacement{"Maintenance/Hash", "maintenance/hash", "use holdfast ha verify"},
+    replacement{"Maintenance/MoveLeader", "maintenance/transfer-leadership", "use holdfast ha transfer"},
+    replacement{"Maintenance/Downgrade", "maintenance/downgrade", "use holdfast ha upgrade"},
+    replacement{"Cluster/MemberAdd", "cluster/member/add", "use holdfast ha join"},
+    replacement{"Cluster/MemberRemove", "cluster/member/remove", "use holdfast ha remove"},
+    replacement{"Cluster/MemberUpdate", "cluster/member/update",
+                "use holdfast ha leave, then holdfast ha join"},
+    replacement{"Cluster/MemberPromote", "cluster/member/promote",
+                "holdfast ha join gives the vote by itself"},
+    replacement{"Auth/UserAdd", "auth/user/add", "use holdfast users create"},
+    replacement{"Auth/UserGet", "auth/user/get", "use holdfast users show"},
+    replacement{"Auth/UserList", "auth/user/list", "use holdfast users list"},
+    replacement{"Auth/UserDelete", "auth/user/delete", "use holdfast users destroy"},
+    replacement{"Auth/UserChangePassword", "auth/user/changepw", "use holdfast users password"},
+    replacement{"Auth/User", "auth/user/", "set Roles with holdfast users update"},
+    replacement{"Auth/RoleAdd", "auth/role/add", "use holdfast roles create"},
+    replacement{"Auth/RoleGet", "auth/role/get", "use holdfast roles show"},
+    replacement{"Auth/RoleList", "auth/role/list", "use holdfast roles list"},
+    replacement{"Auth/RoleDelete", "auth/role/delete", "use holdfast roles destroy"},
+    replacement{"Auth/Role", "auth/role/", "set Claims with holdfast roles update"},
+    replacement{"Auth/", "auth/", "a login is always required; see holdfast users list"},
+};
+
+[[noreturn]] void refuse_call(std::string_view path, encoding how) {
+  const auto* found = std::ranges::find_if(replacements, [&](const replacement& one) {
+    return path.starts_with(how == encoding::grpc ? one.grpc_path : one.gateway_path);
+  });
+  throw status(code::unimplemented,
+               "this call is not implemented: " +
+                   std::string(found != replacements.end() ? found->advice : "it is none of etcd 3.7"));
+}
 
 bool strip_prefix(std::string_view& text, std::string_view prefix) {
   if (!text.starts_with(prefix))
@@ -53,25 +97,27 @@ const method& find_method(std::string_view verb, std::string_view path, encoding
   const auto* found = methods.end();
   if (how == encoding::grpc) {
     if (strip_prefix(path, "/etcdserverpb.") || strip_prefix(path, "/v3lockpb.") ||
-        strip_prefix(path, "/v3electionpb."))
+        strip_prefix(path, "/v3electionpb.") || strip_prefix(path, "/grpc.health.v1."))
       found = std::ranges::find(methods, path, &method::grpc_path);
   } else {
     path = path.substr(0, path.find('?'));
-    if (verb == "GET" && (path == "/version" || path == "/livez"))
-      return version_method;
-    if (verb == "GET" && (path == "/health" || path == "/readyz"))
-      return health_method;
+    for (const auto& probe : http_probes) {
+      const auto name = probe.handler == service::checks ? path.substr(0, path.find('/', 1)) : path;
+      if (name == probe.grpc_path && (verb == "GET" || verb == "OPTIONS")) // HAProxy's default
+        return probe;
+    }
+    if (path == "/metrics")
+      throw status(code::not_found, "the metrics are at /metrics on the API's port, or on --metrics-port");
     if (!strip_prefix(path, "/v3/") && !strip_prefix(path, "/v3beta/") && !strip_prefix(path, "/v3alpha/"))
-      throw status(code::not_found, "this port serves etcd's v3 API, and GET /version and /health");
+      throw status(code::not_found,
+                   "this port serves etcd's v3 API, and GET /version, /health, /livez and /readyz");
     if (path.starts_with("kv/lease/")) // the paths of etcd 3.2
       strip_prefix(path, "kv/");
     if (!path.empty())
       found = std::ranges::find(methods, path, &method::gateway_path);
   }
   if (found == methods.end())
-    throw status(code::unimplemented,
-                 "this call is not implemented: the holdfast command manages users, members and backups, "
-                 "and nothing needs defragmenting");
+    refuse_call(path, how);
   if (verb != "POST")
     throw status(code::unimplemented, "this call needs the method POST");
   return *found;
@@ -92,6 +138,8 @@ void call_headers::take(std::string_view name, std::string_view value) {
       token = value;
   } else if (name == "hasleader" || name == "grpc-metadata-hasleader") {
     requires_leader = value == "true";
+  } else if (name == "accept") {
+    only_json = value == "application/json";
   } else if (name == "origin" || name == "sec-fetch-site") {
     from_browser = true;
   }

@@ -20,11 +20,16 @@ enum class service : std::uint8_t {
   observe,
   member_status,
   alarm,
+  defragment,
   // These need no login.
   member_list,
   authenticate,
+  // Probes.
   version,
   health,
+  checks, ///< /livez and /readyz
+  grpc_health,
+  grpc_health_watch,
 };
 
 struct method {
@@ -34,13 +39,11 @@ struct method {
   int request_field = 0; ///< of pb::Request
 
   /// The paths are literals, so they end with a null character.
-  [[nodiscard]] const char* task_name() const {
-    return handler == service::health    ? "/health"
-           : handler == service::version ? "/version"
-                                         : grpc_path.data();
-  }
+  [[nodiscard]] const char* task_name() const { return grpc_path.data(); }
+  [[nodiscard]] bool is_probe() const { return handler >= service::version; }
   [[nodiscard]] bool streams() const {
-    return handler == service::keep_alive || handler == service::watch || handler == service::observe;
+    return handler == service::keep_alive || handler == service::watch || handler == service::observe ||
+           handler == service::grpc_health_watch;
   }
   [[nodiscard]] bool uses_locks() const { return handler >= service::lock && handler <= service::observe; }
   /// It may last for as long as its client likes.
@@ -61,6 +64,7 @@ struct call_headers {
   std::size_t content_length = 0;
   encoding how = encoding::json;
   bool from_browser = false;
+  bool only_json = false; ///< it accepts nothing else
   bool requires_leader = false;
 
   /// `name` is in lower case, and may be a pseudo-header of HTTP/2.

@@ -17,6 +17,9 @@ share take_share(net::byte_budget& of, const std::string& user, std::size_t amou
 
 bool rpc::route() {
   try {
+    // Release 0.4.0 answered these two with JSON.
+    if (headers.only_json && (headers.path == "/livez" || headers.path == "/readyz"))
+      headers.path = headers.path == "/livez" ? "/version" : "/health";
     what = &find_method(headers.verb, headers.path, headers.how);
     take_credentials();
   } catch (const status& refusal) {
@@ -44,9 +47,10 @@ void rpc::take_credentials() {
 
 void rpc::admit(client_budgets& budgets, const std::string& user) {
   if (user.empty()) {
-    const bool checks_health = what->handler == service::health || what->handler == service::version;
-    call_share_ = take_share(checks_health ? budgets.health_calls : budgets.anonymous_calls,
-                             net::address_owner(net::without_port(origin->peer)), 1);
+    auto& budget = !what->is_probe() ? budgets.anonymous_calls
+                   : what->streams() ? budgets.health_watches
+                                     : budgets.health_calls;
+    call_share_ = take_share(budget, net::address_owner(net::without_port(origin->peer)), 1);
     return;
   }
   if (!closed_)
@@ -68,6 +72,13 @@ std::size_t rpc::announced_size() const {
   for (const char byte : std::string_view(input_).substr(1, grpc_prefix - 1))
     size = size << 8U | static_cast<unsigned char>(byte);
   return size;
+}
+
+std::string_view rpc::content_type() const {
+  if (headers.how == encoding::grpc)
+    return "application/grpc";
+  return what != nullptr && what->handler == service::checks ? "text/plain; charset=utf-8"
+                                                             : "application/json";
 }
 
 std::size_t rpc::input_limit() const {
@@ -183,7 +194,7 @@ status rpc::worded_for_retry(status error) const {
 }
 
 void rpc::measure(const status& result) const {
-  if (what != nullptr && (what->handler == service::health || what->handler == service::version))
+  if (what != nullptr && what->is_probe())
     return;
   // A client has left, or is told to open its stream elsewhere.
   const bool ended =
@@ -211,6 +222,8 @@ void rpc::finish(const status& result) {
   }
   if (!result.ok() && what != nullptr && what->handler == service::health)
     output_ = msg::json_object().text("health", "false").text("reason", result.message).take();
+  else if (!result.ok() && what != nullptr && what->handler == service::checks)
+    output_ = result.message;
   else if (!result.ok() && headers.how == encoding::json)
     output_ += json_error(result, what != nullptr && what->streams());
   flush();

@@ -27,6 +27,7 @@ struct client_budgets {
   /// Renewals and health checks count apart, so that other calls cannot keep them out.
   net::byte_budget renewal_calls{limits::calls_per_user, limits::calls};
   net::byte_budget health_calls{limits::anonymous_calls_per_address, limits::anonymous_calls};
+  net::byte_budget health_watches{limits::anonymous_calls_per_address, limits::anonymous_calls};
   /// Watch streams and waits for locks. Each has buffers that are not counted, so a small host takes fewer.
   std::size_t long_calls_each = std::max(
       limits::calls_per_user, limits::long_calls_per_user* msg::budgets().etcd_uncounted / free_bytes);
@@ -104,6 +105,7 @@ public:
   void add_input(std::string_view bytes);
   void end_input();
   [[nodiscard]] std::size_t input_limit() const;
+  [[nodiscard]] std::string_view content_type() const;
   [[nodiscard]] std::string_view unsent() const { return std::string_view(output_).substr(sent_); }
   void mark_sent(std::size_t bytes);
   [[nodiscard]] const std::optional<status>& result() const { return result_; }

@@ -42,7 +42,6 @@ private:
   runtime::task serve_keep_alive(const rpc_ptr& call);
   runtime::task serve_information(rpc& call);
   runtime::task serve_login(rpc& call);
-  runtime::task serve_health(rpc& call);
 
   std::shared_ptr<runtime::task_scope> tasks_;
   boost::asio::any_io_executor executor_;

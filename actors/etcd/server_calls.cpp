@@ -6,11 +6,13 @@
 #include "actors/etcd/member_info.hpp"
 #include "actors/etcd/plantable.hpp"
 #include "actors/etcd/services/locks.hpp"
+#include "actors/etcd/services/probes.hpp"
 #include "actors/etcd/services/ranges.hpp"
 #include "actors/runtime/inspection/waits.hpp"
 #include "actors/serving/port_metrics.hpp"
 #include "etcd/execute.hpp"
-#include "etcd/import.hpp"
+
+#include <fmt/format.h>
 
 namespace holdfast::etcd {
 
@@ -39,7 +41,8 @@ runtime::task server::serve(rpc_ptr call) {
   status result;
   account_ptr who;
   try {
-    if (shared_.parts.node.decide(serving::need::local_data) != serving::decision::serve)
+    if (!call->what->is_probe() &&
+        shared_.parts.node.decide(serving::need::local_data) != serving::decision::serve)
       co_await await_service(*call);
     if (call->headers.requires_leader && shared_.role.has_lost_leader())
       throw status(errors::no_leader);
@@ -59,10 +62,11 @@ runtime::task server::serve(rpc_ptr call) {
       co_await serve_lock_call(shared_, watches_, call);
     else if (handler == service::authenticate)
       co_await serve_login(*call);
-    else if (handler == service::health)
-      co_await serve_health(*call);
     else if (handler == service::version)
-      call->send(std::string(version_document));
+      call->send(
+          fmt::format(R"({{"etcdserver":"{0}","etcdcluster":"{0}","storage":"{0}"}})", reported_version));
+    else if (call->what->is_probe())
+      co_await serve_probe(shared_, *call);
     else
       co_await serve_information(*call);
   } catch (const status& error) {
@@ -75,22 +79,12 @@ runtime::task server::serve(rpc_ptr call) {
 
 /// Every call needs this member's copy, at least for its accounts.
 runtime::task server::await_service(rpc& call) {
-  const auto& node = shared_.parts.node;
-  const auto handler = call.what->handler;
-  if (handler != service::health && handler != service::version) {
-    try {
-      call.admit(shared_.loops->budgets, {});
-      co_await node.await_decision(serving::need::local_data);
-    } catch (const status&) { // too many are waiting; the error below names the cause
-    }
+  try {
+    call.admit(shared_.loops->budgets, {});
+    co_await shared_.parts.node.await_decision(serving::need::local_data);
+  } catch (const status&) { // too many are waiting; the error below names the cause
   }
-  if (node.role() == serving::role::removed)
-    throw status(code::unavailable, "this node has been removed from its cluster: use another endpoint");
-  const auto how = node.decide(serving::need::local_data);
-  if (how != serving::decision::serve && handler != service::version)
-    throw status(code::unavailable, how == serving::decision::wait
-                                        ? std::string(serving::starting_reason)
-                                        : "this standby has no copy of the data yet: use another endpoint");
+  shared_.role.require_service();
 }
 
 awaitable<account_ptr> server::log_in(rpc& call) {
@@ -214,17 +208,18 @@ runtime::task server::serve_information(rpc& call) {
   pb::AlarmRequest alarm;
   if (call.what->handler == service::alarm)
     decode(bytes, call.headers.how, alarm);
-  if (alarm.action() != pb::AlarmRequest::GET)
-    throw status(code::unimplemented,
-                 "there are no alarms: writes resume as soon as the keys fit their quota");
+  if (alarm.action() == pb::AlarmRequest::ACTIVATE)
+    throw status(
+        code::unimplemented,
+        "there are no alarms: writes resume as soon as the keys fit their quota; see holdfast doctor");
   const auto state = co_await shared_.source.read(msg::consistency::local);
   if (call.what->handler == service::member_list)
     co_return send_message(call, list_members(shared_, state->keys, *call.origin));
   if (call.what->handler == service::member_status)
     co_return send_message(call, member_status(shared_.role, state->keys));
-  pb::EmptyResponse no_alarms; // `etcdctl endpoint health` asks
-  set_header(state->keys.head, shared_.role.member_id(), *no_alarms.mutable_header());
-  send_message(call, no_alarms);
+  pb::EmptyResponse header_only; // there are no alarms, and there is nothing to defragment
+  set_header(state->keys.head, shared_.role.member_id(), *header_only.mutable_header());
+  send_message(call, header_only);
 }
 
 runtime::task server::serve_login(rpc& call) {
@@ -245,17 +240,6 @@ runtime::task server::serve_login(rpc& call) {
   response.set_token(std::move(token));
   set_header(state->keys.head, shared_.role.member_id(), *response.mutable_header());
   send_message(call, response);
-}
-
-runtime::task server::serve_health(rpc& call) {
-  const auto how = shared_.role.follows_in_pair() ? msg::consistency::local : msg::consistency::linear;
-  const auto state = co_await shared_.source.read(how, 1s);
-  if (!shared_.role.has_leader())
-    throw status(errors::no_leader);
-  require_no_import(state->keys.head);
-  if (shared_.role.routing().disk_full)
-    throw status(errors::disk_full);
-  call.send(R"({"health":"true","reason":""})");
 }
 
 } // namespace holdfast::etcd

@@ -85,6 +85,7 @@ public:
     }
     net::http_response response;
     response.status = step_.status;
+    response.content_type = content_type();
     std::function<boost::asio::awaitable<std::string>()> next = [this] { return next_piece(); };
     if (step_.is_last)
       response.body = std::move(step_.output);
@@ -202,7 +203,7 @@ runtime::task serve_http1(port_ptr port, std::shared_ptr<net::http_exchange> exc
   for (const auto& [name, value] : head.headers)
     call->headers.take(name, value);
   call->headers.verb = head.method_name;
-  call->headers.path = head.path;
+  call->headers.path = head.path + head.target.substr(std::min(head.target.find('?'), head.target.size()));
   call->headers.how = encoding::json;
   co_await call->serve(*exchange);
 }

@@ -43,8 +43,7 @@ def test_members(place, cluster):
     equal({row["leader"] for row in rows}, {rows[0]["header"]["member_id"]})
     equal(len({row["header"]["cluster_id"] for row in rows}), 1)
     every.ok("endpoint", "health", "--cluster")
-    for words in (("user", "list"), ("member", "remove", "1"), ("snapshot", "save", place.path / "snapshot"), ("defrag",),
-                  ("auth", "enable")):
+    for words in (("user", "list"), ("member", "remove", "1"), ("snapshot", "save", place.path / "snapshot"), ("auth", "enable")):
         done = Etcdctl(place, nodes[0]).run(*words)
         expect(done.returncode != 0 and "Unimplemented" in done.stderr, f"{words}: {done}")
 
