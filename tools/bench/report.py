@@ -156,6 +156,8 @@ class Update(Report):
         return f"<sup>{string.ascii_lowercase[self.marks_in_use + self.runs.index(run)]}</sup>"
 
     def table(self, table: Table, present: list[str]) -> list[str]:
+        if not present:  # a new table
+            return super().table(table, present)
         if table.each:
             return present if table.each.section in self.omitted else super().table(table, present)
         old_head, _, *old_rows = ([cell.strip() for cell in line.split("|")[1:-1]] for line in present)
