@@ -73,6 +73,9 @@ mixed = Report([run_of(shown), run_of({"kv"}, ours=2)], set()).filled(page)
 assert "| Lock hand-off | 2.00 ms<sup>a</sup> |" in mixed and "| Failover after `kill -9` | 1.00 ms |" in mixed, mixed
 updated = Update([run_of({"kv"}, ours=2)], filled).filled(filled)
 assert re.findall(r"^\|.*", updated, re.M) == re.findall(r"^\|.*", mixed, re.M) and "- <sup>a</sup> A separate run" in updated, updated
+without_table = Report([run_of(shown - {"etcd-client"})], {"etcd-client"}).filled(page)
+for section, appears in (("kv", False), ("etcd-client", True)):
+    assert ("| Puts of 16 KiB |" in Update([run_of({section})], without_table).filled(without_table)) == appears, section
 assert "Lock hand-off |" not in Report([run_of(shown - {"kv"})], {"kv"}).filled(page)
 
 assert "no run has the section kv" in refusal(run_of(shown - {"kv"}))

@@ -84,6 +84,7 @@ def parse():
     parser.add_argument("--trials", type=int, default=20, help="failover trials a kind and system")
     parser.add_argument("--baseline", metavar="HOLDFASTD", help="an earlier daemon, for console and the sections from hot-key on")
     parser.add_argument("--etcd", metavar="PROGRAM", help="the etcd of all sections, instead of the installed one")
+    parser.add_argument("--etcd-benchmark", metavar="PROGRAM", type=os.path.abspath, help="etcd's tools/benchmark, for etcd-client")
     parser.add_argument("--objects", type=int, help="the most objects of objects and objects-etcd (1,000,000), and keys of etcd-port")
     parser.add_argument("--harm-seconds", type=int, help="length of the attack of harm (20)")
     parser.add_argument("--json", help="write the rows to this file")
@@ -93,8 +94,9 @@ def parse():
     options.manual = options.only == "manual"
     if options.manual:
         options.only = ",".join(name for name in SECTIONS if name in manual_sections())
-    if options.etcd and not (os.path.isfile(options.etcd) and os.access(options.etcd, os.X_OK)):
-        parser.error(f"--etcd: {options.etcd} is not the path of a program")
+    for option, path in (("--etcd", options.etcd), ("--etcd-benchmark", options.etcd_benchmark)):
+        if path and not (os.path.isfile(path) and os.access(path, os.X_OK)):
+            parser.error(f"{option}: {path} is not the path of a program")
     unknown = set(options.only.split(",")) - set(SECTIONS)
     if unknown:
         parser.error(f"unknown section {', '.join(sorted(unknown))}; there are {', '.join(SECTIONS)}")
@@ -105,6 +107,7 @@ def check_needs(options, peers):
     """Before the first section, because the run for the manual is long and of no use with a gap."""
     if options.manual and not options.quick:
         missing = [name for name in (*VERSION_COMMANDS, "baseline") if name not in peers] + ["root"] * (os.geteuid() != 0)
+        missing += [] if options.etcd_benchmark else ["--etcd-benchmark"]
         if missing:
             sys.exit(f"bench.py: --only manual needs {', '.join(missing)}; see docs/internals/benchmarks.md")
     if "etcd" in peers and not etcd_separates_ports():
@@ -134,7 +137,7 @@ def main():
     peers = peer_versions(bench.baseline)
     check_needs(options, peers)
     size = f"HOLDFAST_BENCH_GIB={gib} " if (gib := os.environ.get("HOLDFAST_BENCH_GIB")) else ""
-    arguments = re.sub(r"--(etcd|baseline)[ =]\S+", lambda found: f"--{found[1]} {found[1].upper()}",
+    arguments = re.sub(r"--(etcd|etcd-benchmark|baseline)[ =]\S+", lambda found: f"--{found[1]} {found[1].upper()}",
                        re.sub(r" ?--json[ =]\S+", "", " ".join(sys.argv[2:])))  # the manual shows the command
     run = {"machine": machine(), "began": time.strftime("%Y-%m-%d %H:%M UTC", time.gmtime()),
            "command": (size + "tools/bench/bench.py BUILD " + arguments).strip(),

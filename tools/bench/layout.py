@@ -43,6 +43,10 @@ def key_requests(verb: str) -> Row:
     return ["Keys, against etcd", "", ABOVE, Figure("kv", f"{verb}, 64 clients/{CPU}", "etcd*")]
 
 
+def etcd_client(label: str, verb: str) -> Row:
+    return [label, *(Figure("etcd-client", name, "etcd*") for name in (f"{verb}, 64 clients", f"{verb}, 64 clients/{CPU}"))]
+
+
 KILLED, EQUAL = "SIGKILL of the active to the next write", "etcd, equal timeouts"
 
 
@@ -112,6 +116,16 @@ TABLES = {
         compared("CPU for that put (µs)", "etcd-port", f"{WATCHED}/CPU per put, all members"),
         compared("Memory per etcd key, of {match} (bytes)", "etcd-port", "resident memory per key, of *"),
         compared("Memory per object, of {match} (bytes)", "objects-etcd", "resident memory per object, of *")]),
+    "etcd-client": Table(["etcd's client, against etcd", "Per second", "CPU (µs)"], [
+        etcd_client("Puts", "put"),
+        etcd_client("Puts to all members", "put to all members"),
+        etcd_client("Linearizable gets", "linearizable get"),
+        etcd_client("Puts of 16 KiB", "put of 16 KiB")]),
+    "etcd-scale": Table(["Measurement", "etcd port"], [
+        alone("Gets with four I/O threads: the busiest thread's share of the CPU (%)", "etcd-scale", "gets, 4 I/O threads: *"),
+        ["1,000 watches catch up {match} events, against etcd (CPU ms)",
+         Figure("etcd-scale", "CPU for 1,000 watches, * events behind", "etcd*")],
+        ["A page of 500 keys among {match}, against a tenth as many (CPU µs)", Figure("etcd-scale", "CPU for a page of 500 keys, of *")]]),
     "failover": Table(["Until the next write (ms)", "Holdfast", "etcd, defaults", "etcd, equal timeouts"], [
         failover("SIGSTOP", "silent active (SIGSTOP) to the next write"),
         failover("Partition", "partition of the active to the next write"),

@@ -4,6 +4,7 @@ from sections.boot import boot_files, boot_storm
 from sections.capacity import cores, open_loop, open_snapshot
 from sections.catch_up import catch_up
 from sections.console import console, recorder
+from sections.etcd_load import etcd_client, etcd_scale
 from sections.etcd_port import etcd_port
 from sections.failover import failover
 from sections.fairness import fairness
@@ -36,7 +37,7 @@ from sections.watch import watch
 GENERATED = {"hot-key": hot_key, "polls": polls, "watchers": watchers, "objects": objects, "objects-etcd": objects_etcd,
              "members": members, "links": links, "grpc": grpc, "grpc-three": grpc_three, "nats": nats, "redis": redis,
              "open-loop": open_loop, "open-snapshot": open_snapshot, "cores": cores, "harm": harm, "harm-light": harm_light,
-             "etcd-port": etcd_port, "fairness": fairness,
+             "etcd-port": etcd_port, "etcd-client": etcd_client, "etcd-scale": etcd_scale, "fairness": fairness,
              "job-cost": job_cost, "key-watch": key_watch}
 SECTIONS = {"single": single, "three": three, "list": listing, "watch": watch, "memory": memory,
             "restart": restart, "failover": failover, "vip": vip, "growth": growth, "keys": keys, "catch-up": catch_up,
