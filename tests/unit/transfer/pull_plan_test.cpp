@@ -46,6 +46,9 @@ TEST_CASE("what a reader waits for comes first, then small files, then the oldes
   CHECK(plan.without_holder(10).empty());
   CHECK(numbers_of(plan.next("a", noon)) == std::vector<int>{5, 3, 4, 1});
   CHECK(plan.next("a", noon).empty()); // four at once
+  plan.note_holder(all[1].what.id, "a");
+  CHECK(plan.next("a", noon).empty());
+  CHECK(numbers_of(plan.next("a", noon, 5)) == std::vector<int>{2}); // more on a long link
 }
 
 TEST_CASE("a reader does not wait for the end of copies that are under way") {

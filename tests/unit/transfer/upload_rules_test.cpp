@@ -68,6 +68,16 @@ TEST_CASE(
   CHECK(window.may_reach(setup, start + 1s) == 1084 * mib);
 }
 
+TEST_CASE("a client may be six round trips further ahead of a distant copy") {
+  const upload_window::instant start{1h};
+  upload_window window("a", start);
+  window.took("b", 0, start);
+  window.took("b", 10 * mib, start + 500ms);
+  CHECK(window.may_reach(cluster_of(3), start + 500ms, {{"b", 200ms}}) == (10 + 5 + 24) * mib);
+  CHECK(window.may_reach(cluster_of(3), start + 500ms, {{"c", 200ms}}) == (10 + 5) * mib);
+  CHECK(window.may_reach(cluster_of(3), start + 500ms, {{"b", 2s}}) == 10 * mib + upload_window::most);
+}
+
 TEST_CASE("PRE-06 a client stays near all copies that keep up, so that its upload can go on at any of them") {
   const auto setup = cluster_of(3);
   const upload_window::instant start{1h};
