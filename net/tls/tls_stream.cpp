@@ -22,6 +22,8 @@ using asio::use_awaitable;
 
 namespace {
 
+constexpr std::size_t largest_buffer = std::size_t{200} << 10U; // net.core.rmem_max on most hosts
+
 tcp_info tcp_info_of(int fd) {
   tcp_info out{};
   socklen_t size = sizeof out;
@@ -214,7 +216,12 @@ void tls_stream::limit_unread(std::size_t came) {
                                  static_cast<std::size_t>(waiting));
   if (!room)
     return;
-  unread_room_ = *room;
+  // A long, fast link has megabytes under way. A smaller buffer would drop them, and stall the sender for a second.
+  constexpr std::uint32_t long_link_us = 10'000;
+  const auto info = tcp_info_of(fd);
+  const bool long_and_fast =
+      std::min(info.tcpi_rtt, info.tcpi_rcv_rtt) >= long_link_us && info.tcpi_rcv_space > largest_buffer;
+  unread_room_ = long_and_fast ? unread_limit::kernels_own : *room;
   set_room();
 }
 
@@ -235,7 +242,6 @@ std::chrono::microseconds tls_stream::round_trip() {
 /// A hint: where the kernel refuses, all works as without it.
 void tls_stream::set_room() {
   constexpr std::size_t no_limit = std::size_t{1} << 30U;
-  constexpr std::size_t largest_buffer = std::size_t{200} << 10U; // net.core.rmem_max on most hosts
   const auto or_none = [](std::size_t limit) { return limit == 0 ? std::size_t{no_limit} : limit; };
   const int fd = next_layer().native_handle();
   const auto set = [fd](int level, int option, std::size_t value) {
