@@ -4,6 +4,7 @@ usage: import_keys.py HOLDFASTD HOLDFAST [TEST...]
 """
 import base64
 import contextlib
+import functools
 import http.client
 import json
 import os
@@ -23,6 +24,7 @@ from harness import USER, Workplace, free_port, need_program, wait_for
 from input_tools import contains, equal
 from timing import DEADLINE
 
+HOLDFAST = os.path.abspath(sys.argv[2])
 KIB, MIB = 1 << 10, 1 << 20
 SOURCE_PASSWORD = "pä:ss word"
 
@@ -137,10 +139,10 @@ class Target:
         equal(self.gateway.content(), ([], {}))
 
     @contextlib.contextmanager
-    def half_imported(self, source, through=None):
+    def half_imported(self, source, *options, through=None, budget=3 * MIB):
         """Yields (process, valve) when some keys have arrived and the rest is held back."""
-        valve = Valve(source, 3 * MIB)
-        with subprocess.Popen([HOLDFAST, "etcd", "import", valve.url], env=self.cli.variables(through or self.node), text=True,
+        valve = Valve(source, budget)
+        with subprocess.Popen([HOLDFAST, "etcd", "import", valve.url, *options], env=self.cli.variables(through or self.node), text=True,
                               stdout=subprocess.PIPE, stderr=subprocess.PIPE,
                               preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL)) as process:
             try:
@@ -205,10 +207,10 @@ def failures(place):
     with etcd(place) as source:
         target.refuses([source.url.replace("http", "https")], "does not respond as etcd")
         fill(source)
-        source.put({b"z" * 1001: b""})
-        target.refuses([source.url], '"zzz', "1001 bytes", "Nothing was imported")
+        source.put({b"z" * 100_000: b""})
+        target.refuses([source.url], '"zzz', "100000 bytes", "Nothing was imported")
         target.wait_empty()
-        source.call("kv/deleterange", key=encoded(b"z" * 1001))
+        source.call("kv/deleterange", key=encoded(b"z" * 100_000))
 
         with target.half_imported(source) as (process, _):
             process.send_signal(signal.SIGINT)
@@ -225,12 +227,14 @@ def failures(place):
         expect(target.gateway.content() == source.content(), "the repeated import differs")
 
 
-def credentials(place):
-    def make(name, *options):
-        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", f"/CN={name}",
-                        "-keyout", f"{name}.key", "-out", f"{name}.crt", *options], cwd=place.path, check=True, capture_output=True)
-        return place.path / f"{name}.crt", place.path / f"{name}.key"
+def certificate(place, name, *options):
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", f"/CN={name}",
+                    "-keyout", f"{name}.key", "-out", f"{name}.crt", *options], cwd=place.path, check=True, capture_output=True)
+    return place.path / f"{name}.crt", place.path / f"{name}.key"
 
+
+def credentials(place):
+    make = functools.partial(certificate, place)
     authority = ("-addext", "basicConstraints=CA:TRUE")
     ca, other, issued = make("ca", *authority)[0], make("other", *authority), ("-CA", "ca.crt", "-CAkey", "ca.key")
     server, client = make("server", *issued, "-addext", "subjectAltName=IP:127.0.0.1"), make("nobody", *issued)
@@ -363,7 +367,6 @@ def diverged(place):
 
 if __name__ == "__main__":
     need_program("etcd")
-    HOLDFAST = os.path.abspath(sys.argv[2])
     for test in select_tests([exact_copy, failures, credentials, failover, visibility, diverged], sys.argv[3:]):
         with Workplace(sys.argv[1]) as workplace:
             run_tests([test], workplace)
