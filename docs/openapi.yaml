@@ -67,7 +67,7 @@ components:
         step: {type: string, enum: [BEGIN, ADD, FINISH, ABORT]}
         leases: {type: array, items: {type: object, properties: {ID: {type: string, format: int64}, TTL: {type: string, format: int64}}}}
         kvs: {type: array, items: {type: object}, description: "etcd's KeyValue; at most 2,000 with the leases. A lease comes with or before its keys."}
-        revision: {type: string, format: int64, description: "For FINISH: the revision of the source."}
+        revision: {type: string, format: int64, description: "For FINISH: the revision of the source. For BEGIN, -1 first moves the keyspace below revision 10^14; repeat the step until Importing is true."}
     Faults:
       type: array
       items: {type: object, properties: {Part: {type: string}, Rule: {type: string}, Reason: {type: string}}}
