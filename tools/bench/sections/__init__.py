@@ -18,6 +18,7 @@ from sections.growth import data_growth
 from sections.harm import harm, harm_light
 from sections.job_cost import job_cost
 from sections.key_watch import key_watch
+from sections.long_links import long_links, narrow_links
 from sections.peers import grpc, grpc_three, nats, redis
 from sections.presets import lan_load, presets
 from sections.recovery import recovery
@@ -46,5 +47,5 @@ SECTIONS = {"single": single, "three": three, "list": listing, "watch": watch, "
             "files-standby": files_standby, "standby": standby, "console": console, "recorder": recorder,
             "backup": backup, "recovery": recovery, "setup": setup, "kv": kv, "services": services,
             "fleet": fleet, "rendering": rendering, "boot-files": boot_files, "boot-storm": boot_storm,
-            "data-growth": data_growth,
+            "data-growth": data_growth, "long-links": long_links, "narrow-links": narrow_links,
             "presets": presets, "large-entries": large_entries, **GENERATED, "lan-load": lan_load, "targets": targets}
