@@ -42,6 +42,15 @@ METHODS = {
     "MemberList": ("Cluster", "EmptyRequest", "MemberListResponse", "cluster/member/list"),
     "Status": ("Maintenance", "EmptyRequest", "StatusResponse", "maintenance/status"),
     "Authenticate": ("Auth", "AuthenticateRequest", "AuthenticateResponse", "auth/authenticate"),
+    "RangeStream": ("KV", "RangeRequest", "RangeStreamResponse", None),
+    "Lock": ("v3lockpb.Lock", "CampaignRequest", "LockResponse", "lock/lock"),
+    "Unlock": ("v3lockpb.Lock", "UnlockRequest", "EmptyResponse", "lock/unlock"),
+    "Campaign": ("v3electionpb.Election", "CampaignRequest", "CampaignResponse", "election/campaign"),
+    "Proclaim": ("v3electionpb.Election", "ProclaimRequest", "EmptyResponse", "election/proclaim"),
+    "Resign": ("v3electionpb.Election", "ProclaimRequest", "EmptyResponse", "election/resign"),
+    "Leader": ("v3electionpb.Election", "CampaignRequest", "LeaderResponse", "election/leader"),
+    "Observe": ("v3electionpb.Election", "CampaignRequest", "LeaderResponse", "election/observe"),
+    "Check": ("grpc.health.v1.Health", "HealthCheckRequest", "HealthCheckResponse", None),
 }
 UNAVAILABLE = 14
 DENIED = "etcdserver: permission denied"
@@ -106,8 +115,8 @@ def etcd_options(*more):
 
 
 def etcd_cluster(place, *more):
-    """Each member has another port."""
-    cluster = Cluster(place, extra=[*STEADY, *more])
+    """Each member has another port, and several loops."""
+    cluster = Cluster(place, extra=[*STEADY, "--io-threads", "3", *more])
     for node in cluster.nodes:
         node.extra += etcd_options()
     # Behind a balancer, every address shows the cluster's certificate.
@@ -188,13 +197,20 @@ class Grpc:
 
     def stub(self, name, kind):
         service, request, response, _ = METHODS[name]
-        return kind(f"/etcdserverpb.{service}/{name}", MESSAGES[request].SerializeToString, MESSAGES[response].FromString)
+        package = "" if "." in service else "etcdserverpb."
+        return kind(f"/{package}{service}/{name}", MESSAGES[request].SerializeToString, MESSAGES[response].FromString)
 
     def call(self, method, /, **fields):
         try:
             return self.stub(method, self.channel.unary_unary)(MESSAGES[METHODS[method][1]](**fields), DEADLINE, self.metadata())
         except grpc.RpcError as error:
             raise Refusal.of(error) from None
+
+    def begin(self, method, /, **fields):
+        """Returns a future, or an iterator if the response is a stream."""
+        streams = method in ("RangeStream", "Observe")
+        start = self.stub(method, self.channel.unary_stream) if streams else self.stub(method, self.channel.unary_unary).future
+        return start(MESSAGES[METHODS[method][1]](**fields), 3 * DEADLINE, self.metadata())
 
     def put(self, key, value=b"", **fields):
         return self.call("Put", key=key, value=value, **fields).header.revision
@@ -228,6 +244,10 @@ class Gateway:
     def request(self, *args, **options):
         response = self.open(*args, **options)
         return response.status, json.loads(response.read())
+
+    def probe(self, path, method="GET"):
+        response = self.open(path, "", method)
+        return response.status, response.read().decode()
 
 
 def encoded(data):

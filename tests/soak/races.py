@@ -38,6 +38,7 @@ def runs(sanitized, plain):
             # At the soak's size, one of its first tests would use up the time limit.
             "boot_members": ["env", "-u", "HOLDFAST_SOAK", *script("boot_members")],
             "etcd_members": script("etcd/members", cli, "test_every_member", "test_watch_spans_a_snapshot", "test_actor_faults_and_stop"),
+            "etcd_services": script("etcd/services", cli), "etcd_large": script("large_work", cli, "test_pipelined_writes"),
             "etcd_faults": scenario("etcd-under-faults"), "swarm": scenario("swarm-of-three")}
 
 

@@ -85,13 +85,13 @@ def nested(depth):
 def test_sizes(_, client, __):
     client.put(b"k" * 1000, bytes(1_570_000))
     equal(len(client.get(b"k" * 1000)), 1_570_000)
-    contains(refusal(client.put, b"k" * 1001).text, "at most 1000")
+    contains(refusal(client.put, b"k" * 32_769).text, "at most 32,768")
     equal(refusal(client.put, b"k", bytes(1_580_000)).args, (3, "etcdserver: request is too large"))
     error = refusal(client.put, b"k", bytes(3 << 20))
     equal((error.code, error.text[:38]), (8, "grpc: received message larger than max"))
-    read = {"request_range": {"key": b"k" * 1000}}
-    contains(refusal(client.call, "Txn", success=[read] * 100).text, "128 MiB")
-    contains(refusal(client.call, "Txn", success=[{"request_put": {"key": b"undone"}}, *[read] * 100]).text, "128 MiB")
+    read = {"request_txn": {"success": [{"request_range": {"key": b"k" * 1000}}] * 4}}
+    contains(refusal(client.call, "Txn", success=[read] * 100).text, "MiB: ask for fewer")
+    contains(refusal(client.call, "Txn", success=[{"request_put": {"key": b"undone"}}, *[read] * 100]).text, "MiB: ask for fewer")
     equal((client.get(b"undone"), client.get(b"k")), (None, None))
 
 
@@ -113,15 +113,13 @@ def fill(client, name, count, **fields):
 
 def test_many_keys(_, client, __):
     lease = client.call("LeaseGrant", TTL=600).ID
-    fill(client, b"/many/leased/", 10_000, lease=lease)
-    contains(refusal(client.put, b"one more", lease=lease).text, "10,000 keys")
-    fill(client, b"/many/plain/", 25_000)
-    contains(refusal(client.call, "DeleteRange", **prefix(b"/many/")).text, "too many keys")
-    equal(client.call("Range", limit=1, **prefix(b"/many/")).count, 35_000)
+    fill(client, b"/many/leased/", 21_000, lease=lease)
+    fill(client, b"/many/plain/", 51_000)
+    equal(client.call("Range", limit=1, **prefix(b"/many/")).count, 72_000)
     watch = client.watch(**prefix(b"/many/"))
     client.call("LeaseRevoke", ID=lease)
-    equal(client.call("DeleteRange", **prefix(b"/many/")).deleted, 25_000)
-    equal([len(watch.receive().events) for _ in range(2)], [10_000, 25_000])
+    equal(client.call("DeleteRange", **prefix(b"/many/")).deleted, 51_000)
+    equal([len(watch.receive().events) for _ in range(2)], [21_000, 51_000])
 
 
 def test_fragments(_, client, __):
@@ -166,7 +164,7 @@ def test_malformed_json(_, client, port):
     equal(request("kv/put", {"key": key, "field_of_a_later_etcd": 1})[0], 200)
     status, error = request("auth/authenticate", '{"name":"a","password":"hunter2" x}')
     expect(status == 400 and "hunter2" not in json.dumps(error), error)
-    equal([request(*one)[0] for one in (("/v2/keys",), ("lock/lock",), ("kv/range", "", "GET"))], [404, 501, 501])
+    equal([request(*one)[0] for one in (("/v2/keys",), ("maintenance/snapshot",), ("kv/range", "", "GET"))], [404, 501, 501])
     gateway = Gateway("127.0.0.1", port, tls=False)
     equal(gateway.open("kv/put", "", **{"Content-Length": str(4 << 20)}).status, 429)
 
@@ -174,10 +172,16 @@ def test_malformed_json(_, client, port):
 def test_streams(node, _, port):
     peer, create = Http2(port), framed(MESSAGES["WatchRequest"](create_request={"key": b"a"}).SerializeToString())
     before = metric(node, "holdfast_etcd_watches")
-    streams = [peer.open(WATCH, create, end=False) for _ in range(1025)]  # before the server's settings have been read
-    peer.result(streams[-1])
-    equal(peer.ended, {streams[-1]: 7})
-    wait_for(lambda: metric(node, "holdfast_etcd_watches") == before + 1024, 10, "the watches")
+    peer.result(peer.open("/etcdserverpb.Cluster/MemberList", framed(b"")))
+    equal(peer.state.remote_settings.max_concurrent_streams, 1024)  # until a login
+    put = framed(MESSAGES["PutRequest"](key=b"b").SerializeToString())
+    for _ in range(4):
+        equal(peer.result(peer.open(PUT, put))[0], 0)
+        for _ in range(500):
+            peer.open(WATCH, create, end=False)
+        peer.state.increment_flow_control_window(1 << 20)
+    equal(peer.result(peer.open(PUT, put))[0], 0)
+    wait_for(lambda: metric(node, "holdfast_etcd_watches") == before + 2000, 10, "the watches")
     peer.socket.close()
     wait_for(lambda: metric(node, "holdfast_etcd_watches") <= before, 10, "the watches to end with their connection")
 

@@ -9,6 +9,7 @@ import sys
 import time
 
 import _paths  # noqa: F401
+import limits
 from cluster_harness import STEADY, Cluster
 from cluster_tools import expect
 from etcd_tools import (COMPACTED, UNAVAILABLE, Gateway, Grpc, Stream, by_role, encoded, etcd_cluster, etcd_options, etcd_port, patiently,
@@ -28,7 +29,7 @@ def revisions(events):
 def expect_new_timeline(client, before):
     """A client that last saw the header `before` can only read everything again."""
     header = patiently(client.header)
-    expect(header.revision > before.revision and header.cluster_id != before.cluster_id, f"{header} after {before}")
+    expect(10 ** 14 > header.revision > before.revision and header.cluster_id != before.cluster_id, f"{header} after {before}")
     response = client.watch(key=b"key", start_revision=before.revision + 1).receive()
     equal((response.canceled, response.compact_revision), (True, header.revision))
     equal(refusal(client.get, b"key", revision=before.revision).text, COMPACTED)
@@ -94,6 +95,11 @@ def test_loss_of_quorum(place, _):
     equal(client.get(b"key", serializable=True), b"stored")
     status, health = gateway.request("/health", "", "GET")
     equal((status, health["health"], client.call("Status").leader), (503, "false", 0))
+    for path in ("/health?serializable=true&exclude=NOSPACE", "/livez", "/readyz?exclude=linearizable_read", "/readyz/serializable_read"):
+        equal((path, gateway.probe(path)[0]), (path, 200))
+    status, report = gateway.probe("/readyz")
+    equal((status, client.call("Check").status), (503, 1))
+    contains(report, "[-]linearizable_read failed")
     lost[0].start(wait=False)
     equal(patiently(client.get, b"key"), b"stored")  # the outage was longer than the lease, which nobody could renew
     equal([one.type for one in patient.events(1)], [1])
@@ -165,9 +171,13 @@ def test_full_disk(place, _):
         client = Grpc.of(node.start())
         lease = client.call("LeaseGrant", TTL=600).ID
         client.put(b"key")
+        limits.fill(client, b"/many/" + b"n" * 50, 6000)
         filler = fill(disk)
         os.truncate(filler, filler.stat().st_size - (8 << 20))
-        wait_for(lambda: Gateway(node.address, etcd_port(node)).request("/readyz", "", "GET")[0] == 503, 30, "the disk to count as full")
+        wait_for(lambda: Gateway(node.address, etcd_port(node)).probe("/readyz")[0] == 503, 30, "the disk to count as full")
+        gateway = Gateway(node.address, etcd_port(node))
+        equal([gateway.probe(path)[0] for path in ("/health", "/health?exclude=NOSPACE", "/livez")], [503, 200, 200])
+        equal(client.call("DeleteRange", **prefix(b"/many/")).deleted, 6000)
         for method, fields in (("Put", {"key": b"other"}), ("LeaseGrant", {"TTL": 5})):
             contains(refusal(client.call, method, **fields).text, "holdfast: no space left on a disk")
         equal(Stream(client, "LeaseKeepAlive").send(ID=lease).receive().TTL, 600)
