@@ -32,7 +32,11 @@ public:
     take_over();
   }
 
-  [[nodiscard]] keyspace keys() { return keyspace(store.view()); }
+  [[nodiscard]] keyspace keys() {
+    keyspace out(store.view());
+    out.allows_large = allows_large;
+    return out;
+  }
   [[nodiscard]] head_record head() { return keys().head; }
 
   void take_over(const store_marks& marks = {}, std::int64_t unix_us = 0) {
@@ -101,6 +105,7 @@ public:
   std::optional<maintenance> owner;
   time_point now = time_point() + std::chrono::hours(1);
   everything who;
+  bool allows_large = false;
 
 private:
   keyspace_options options_;

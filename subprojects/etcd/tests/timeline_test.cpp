@@ -37,6 +37,17 @@ TEST_CASE("no restore repeats a revision, in whatever order backups are restored
   CHECK(restored(100, year_2030_us + 120'000'000) > second + 1'000'000);
   CHECK(restored(second, 1'000'000) > second + 1'000'000); // the clock has been reset
   CHECK(restored(100, 1'000'000) > 1'000'000'000);
+  CHECK(restored(100, 61'000'000) > restored(100, 1'000'000) + 1'000'000);
+  for (const std::int64_t clock : {std::int64_t{0}, year_2030_us, year_2030_us * 19 / 10, 4 * year_2030_us}) {
+    std::int64_t revision = 100;
+    for (std::int64_t hour = 0; hour < 500; ++hour)
+      revision = restored(revision, clock + hour * 3'600'000'000);
+    CHECK(revision < 100'000'000'000'000);
+  }
+  CHECK(restored(year_2030_us, year_2030_us + 1000) == year_2030_us + 1000); // moved by release 0.4.0
+  CHECK(is_ahead_of_clock(first + 52'000, year_2030_us + 1'000'000));
+  CHECK_FALSE(is_ahead_of_clock(first + 50'000, year_2030_us + 1'000'000));
+  CHECK_FALSE(is_ahead_of_clock(first, year_2030_us - 1'000'000));
 }
 
 } // namespace
