@@ -37,3 +37,10 @@ def expect_etcd_gated(node):
 def expect_etcd_works(node):
     wait_for(lambda: quietly(lambda: gateway(node, "kv/put", key=KEY, value=KEY)["header"]), 30, "an etcd write")
     expect(gateway(node, "kv/range", key=KEY)["kvs"][0]["value"] == KEY, "the etcd key has another value")
+
+
+def expect_long_keys(node, allowed):
+    """Names over 1,000 bytes stand for all that needs log format 5."""
+    expect_etcd_works(node)
+    response = gateway(node, "kv/put", key=base64.b64encode(b"k" * 2000).decode())
+    expect("header" in response if allowed else "until all nodes run 0.5.0" in response.get("message", ""), response)

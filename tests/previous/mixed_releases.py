@@ -16,7 +16,7 @@ from catch_up import Load
 from cluster_harness import Cluster
 from cluster_tools import Cli, expect, quietly, wait_member
 from deltas import MACHINE_BYTES, MACHINES, logged_per_update, stored
-from etcd_gate import expect_etcd_gated, expect_etcd_works, serve_etcd
+from etcd_gate import KEY, expect_etcd_gated, expect_etcd_works, expect_long_keys, gateway, serve_etcd
 from fleet_tools import create_fleet
 from harness import wait_for
 from mixed_versions import Mixed, last_release, try_mix
@@ -167,6 +167,38 @@ def etcd_gate(place, old, holdfast):
     expect(older.start(wait=False).wait_end(30) == DAMAGED and f"format {NEWEST_FORMAT}" in older.log_tail(3), older.log_tail(3))
 
 
+def etcd_beside_format_4(place, old, holdfast):
+    """Writes and locks pass in both directions. Long keys wait for the end of the upgrade."""
+    mixed = Mixed(place, old, place.daemon, extra=STEADY_ACTIVE)
+    older, newer = mixed.cluster.nodes
+    older.daemon = old
+    for node in (older, newer, mixed.cluster.add_node()):
+        serve_etcd(node)
+    form_for_switchovers(mixed.cluster)
+    expect_etcd_works(newer)
+    expect("key" in gateway(newer, "lock/lock", name=KEY), "no lock through an older active member")
+    mixed.give_role(newer)
+    expect_etcd_works(older)
+    expect_long_keys(newer, allowed=False)
+    mixed.change_program(older, place.daemon)
+    finish_upgrade(Cli(holdfast, place.path / "home"), newer)
+    expect_long_keys(newer, allowed=True)
+
+
+def etcd_in_a_mixed_pair(place, old, _):
+    active = place.node("new", extra=pair_tools.options())
+    standby = place.node("old", extra=pair_tools.options(active))
+    standby.daemon = old
+    serve_etcd(active)
+    pair_tools.start_pair(active, standby)
+    expect_long_keys(active, allowed=False)
+    standby.terminate()
+    standby.daemon = place.daemon
+    standby.start(wait=False)
+    pair_tools.wait_whole(active, standby)
+    expect_long_keys(active, allowed=True)
+
+
 def large_objects(place, old, holdfast):
     """An older member follows the updates of a large machine, because deltas wait for the end of the upgrade."""
     mixed, cli = Mixed(place, old, place.daemon, extra=STEADY_ACTIVE), Cli(holdfast, place.path / "home")
@@ -244,7 +276,7 @@ def main():
     daemon, holdfast = map(os.path.abspath, sys.argv[1:3])
     release = sys.argv[3]
     tests = [mixed_cluster, rolling, format_gate if FORMATS[release] < 3 else format_3_features, mixed_pair]
-    tests += [etcd_gate, large_objects] if FORMATS[release] < 4 else [grants]
+    tests += [etcd_gate, large_objects] if FORMATS[release] < 4 else [grants, etcd_beside_format_4, etcd_in_a_mixed_pair]
     pair_tools.run_apart(tests, daemon, last_release(daemon, release), holdfast, chosen=sys.argv[4:])
 
 
