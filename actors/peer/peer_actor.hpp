@@ -54,7 +54,11 @@ public:
             link->send_parts(frame_raft, parts);
         },
         [this](msg::chunk_atom, const msg::snapshot_bytes_ptr& chunk) {
-          if (const auto link = links_->bulk.best())
+          // Chunks on a second connection would overtake those under way, and the member would drop them.
+          auto link = chunk_link_.lock();
+          if (!link || !link->up())
+            chunk_link_ = link = links_->bulk.best();
+          if (link)
             link->send(frame_chunk, 0, encode_chunk(*chunk));
         },
     };
@@ -84,6 +88,7 @@ private:
   }
 
   member_links_ptr links_;
+  std::weak_ptr<net::peer_link> chunk_link_;
 };
 
 } // namespace holdfast::peer
