@@ -61,7 +61,10 @@ page = DOCUMENTS[0].read_text()
 shown = manual_sections()
 assert shown <= set(SECTIONS), shown - set(SECTIONS)
 assert sorted(BLOCK.findall(page)) == sorted(["setup", *TABLES]), "a table has no place on the page, or two"
-values = [(one.section, one.name, one.peer if side == "theirs" else side) for one in figures() for side in ("ours", "theirs")
+in_tables = figures()
+for cell in (cell for row in TABLES["headline"].rows for cell in row if not isinstance(cell, str)):
+    in_tables.remove(cell)  # a headline repeats a figure
+values = [(one.section, one.name, one.peer if side == "theirs" else side) for one in in_tables for side in ("ours", "theirs")
           if f"{{{side}}}" in one.text]
 assert len(values) == len(set(values)), "a figure stands twice"
 

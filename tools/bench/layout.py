@@ -1,7 +1,6 @@
 """Which rows of a run the manual shows, and in which tables. report.py fills them in."""
 from typing import NamedTuple
 
-ABOVE = "see above"  # the figure is in the headline table
 OURS, THEIRS, RATIO, RELATIVE = "{ours}", "{theirs}", "{ratio}", "{ours} ({ratio})"
 CPU = "CPU per request, all members"
 
@@ -39,8 +38,12 @@ def requests(label: str, section: str, verb: str, peer: str = "etcd*", suffix: s
     return [label, *(Figure(section, name, peer) for name in (f"{verb}, 1 client, p50{suffix}", many, f"{many}/{CPU}"))]
 
 
+def distant(label: str, name: str) -> Row:
+    return [label, Figure("long-links", name)]
+
+
 def key_requests(verb: str) -> Row:
-    return ["Keys, against etcd", "", ABOVE, Figure("kv", f"{verb}, 64 clients/{CPU}", "etcd*")]
+    return ["Keys, against etcd", "", Figure("kv", f"{verb}, 64 clients", "etcd*"), Figure("kv", f"{verb}, 64 clients/{CPU}", "etcd*")]
 
 
 def etcd_client(label: str, verb: str) -> Row:
@@ -106,7 +109,7 @@ TABLES = {
         key_requests("key put"),
         requests("etcd port, against etcd", "etcd-port", "put", suffix=""),
         requests("Objects, against NATS", "nats", "put", "NATS*"),
-        [ABOVE if column == 2 else cell for column, cell in enumerate(requests("Objects, against Redis", "redis", "put", "Redis*"))]]),
+        requests("Objects, against Redis", "redis", "put", "Redis*", ", 1 member(s)")]),
     "gets": Table(["Linearizable gets", "Latency (µs)", "Per second", "CPU (µs)"], [
         requests("Objects, against etcd", "grpc-three", "linearizable get"),
         key_requests("linearizable key get"),
@@ -126,6 +129,11 @@ TABLES = {
         ["1,000 watches catch up {match} events, against etcd (CPU ms)",
          Figure("etcd-scale", "CPU for 1,000 watches, * events behind", "etcd*")],
         ["A page of 500 keys among {match}, against a tenth as many (CPU µs)", Figure("etcd-scale", "CPU for a page of 500 keys, of *")]]),
+    "long-links": Table(["At a round trip of 80 ms", "Holdfast"], [
+        *(distant(f"{name.capitalize()}, against one TCP stream (MB/s)", f"{name} at 80 ms")
+          for name in ("upload", "missed file", "snapshot", "log catch-up")),
+        *(distant(f"Put by one of 8 clients, {port}, {role}, against the round trip (ms)", f"8 clients' puts at 80 ms, {port}, {role}")
+          for role in ("active member", "follower") for port in ("native keys", "etcd port"))]),
     "failover": Table(["Until the next write (ms)", "Holdfast", "etcd, defaults", "etcd, equal timeouts"], [
         failover("SIGSTOP", "silent active (SIGSTOP) to the next write"),
         failover("Partition", "partition of the active to the next write"),
@@ -138,13 +146,14 @@ TABLES = {
         [*alone("SIGSTOP, daemon", "vip", "SIGSTOP daemon, until the next write"), "", ""],
         vip("SIGSTOP, both", "SIGSTOP both"),
         vip("SIGTERM", "SIGTERM"),
-        ["Partition", ABOVE, ABOVE, Figure("vip", "partition, until the next write", TUNED, THEIRS)],
+        vip("Partition", "partition"),
         vip("Carrier lost", "carrier lost"),
         vip("Link down", "link set down"),
         vip("Address deleted", "address deleted")]),
     "presets": Table(["Partition (ms)", *(f"`{preset}`" for preset in PRESETS)], [
         ["Detection", *(Figure("presets", f"{preset}: detection", text=OURS) for preset in PRESETS)],
-        ["Outage", ABOVE, ABOVE, Figure("presets", "wan: partition to the next write", text=OURS)]]),
+        ["Outage", *(Figure("presets", f"{preset}: partition to the next write", TUNED if preset == "lan" else "*", OURS)
+                     for preset in PRESETS)]]),
     "fleet": Table(["Against PostgreSQL (ms)", "2,000 machines", "20,000 machines", "CPU growth"], [
         query("Page by name", "page of 100 by name"),
         query("Slim page by name", "slim page of 100 by name"),
@@ -179,7 +188,8 @@ TABLES = {
         storm("CPU per GB (ms)", "server CPU per GB"),
         storm("Last script received (ms)", "until the last has its script")]),
     "files": Table(["Measurement", "Holdfast", "Peer", "Second peer"], [
-        ["Durable 1 GiB upload (ms)", ABOVE, Figure("files-links", UPLOAD, "nginx*", "nginx, then rsync: {theirs}"), ""],
+        ["Durable 1 GiB upload (ms)", Figure("files-links", UPLOAD, "nginx*", OURS),
+         Figure("files-links", UPLOAD, "nginx*", "nginx, then rsync: {theirs}"), ""],
         ["Three downloads (MB/s)", Figure("files-links", DOWNLOADS, text=OURS),
          Figure("files-links", DOWNLOADS, text="one member: {theirs}"), ""],
         ["New member, {match} (s)", Figure("files-join", JOIN, "rsync*", OURS), Figure("files-join", JOIN, "rsync*", "rsync: {theirs}"),
