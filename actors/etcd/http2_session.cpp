@@ -234,7 +234,7 @@ private:
     else if (opens_call(*frame) && of(me).draining_)
       call->finish(errors::stopped);
     else if (opens_call(*frame) && call->route())
-      of(me).port_->loops->start(of(me).loop_, call);
+      of(me).opened_.push_back(call);
     if ((frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0)
       call->end_input();
     return 0;
@@ -317,6 +317,8 @@ private:
                                          credit_per_sent_frame * static_cast<double>(calls_.size()));
     const auto taken =
         nghttp2_session_mem_recv(raw(), reinterpret_cast<const std::uint8_t*>(bytes.data()), bytes.size());
+    for (const auto& call : std::exchange(opened_, {}))
+      port_->loops->start(loop_, call);
     if (taken >= 0 &&
         nghttp2_session_get_outbound_queue_size(raw()) <= most_queued_frames + 2 * calls_.size())
       return schedule_write();
@@ -398,6 +400,8 @@ private:
   std::function<void(bool)> set_busy_;
   std::shared_ptr<const call_origin> origin_;
   std::map<std::int32_t, std::shared_ptr<http2_call>> calls_;
+  /// They start when the received bytes are used up, so that most need not wait for their message.
+  std::vector<rpc_ptr> opened_;
   std::unique_ptr<nghttp2_session, decltype(&nghttp2_session_del)> session_{nullptr, nghttp2_session_del};
   runtime::timer timer_;
   runtime::timer idle_timer_;
