@@ -34,10 +34,24 @@ runtime::task compute_on(api::work_pool& workers, const api::work_terms& terms, 
     co_await run_on_worker(workers, terms, user, work);
 }
 
+runtime::task context::end_turn() {
+  co_await yield();
+  turn_spent_ = {};
+}
+
 runtime::task context::compute(const std::string& user, const std::function<void()>& work,
                                const rpc* reader) {
+  // Thousands of reads may be ready at once. Renewals, writes and the check of this loop must not wait for them all.
+  constexpr std::chrono::milliseconds longest_turn{25};
+  constexpr std::chrono::microseconds costly{50};
+  while (reader != nullptr && turn_spent_ >= longest_turn)
+    co_await yield();
   try {
-    if (serving::completes_within(serving::loop_budget(), work))
+    const auto began = runtime::clock::now();
+    const bool done = serving::completes_within(serving::loop_budget(), work);
+    if (const auto took = runtime::clock::now() - began; took >= costly && (turn_spent_ += took) == took)
+      start_task("end of turn", end_turn());
+    if (done)
       co_return;
     const bool watches = reader != nullptr && reader->what->is_long();
     const api::work_terms terms{.unlimited = true,

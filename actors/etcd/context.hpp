@@ -63,6 +63,11 @@ struct context {
   call_traces traces;
   runtime::published<std::shared_ptr<const lock_queue>> last_lock_queue; ///< workers use it too
   net::log_limiter denials{std::chrono::seconds(10), 64};                ///< by user
+
+private:
+  runtime::task end_turn();
+
+  runtime::clock::duration turn_spent_{}; ///< on costly work since the loop has last looked at its sockets
 };
 
 /// Lets the loop's other work pass.
