@@ -14,6 +14,8 @@ constexpr auto stream_turn = 500us;
 constexpr auto check_interval =
     500ms; ///< of the leader, the token's lifetime and the memory for a large response
 constexpr auto progress_interval = 5s;
+/// A large deletion is compacted at once, while its watchers still take turns with the memory for its events.
+constexpr auto view_lifetime = 30s;
 
 } // namespace
 
@@ -155,23 +157,28 @@ private:
   }
 
   awaitable<bool> send_events() {
-    const auto state = authorized_state();
+    auto newest = authorized_state();
     const auto* next = watches_.next_behind();
+    auto from = std::exchange(waiting_, {});
     if (next == nullptr)
       co_return false;
     event_batch batch;
-    const auto limit = service_.index_.revision();
+    if (const auto now = runtime::clock::now();
+        now >= from.until || from.state->keys.head.cluster_id != next->cluster_id)
+      from = {std::move(newest), service_.index_.revision(), now + view_lifetime};
     const auto member_id = shared_.role.member_id();
     const std::function<std::string()> read = [&] {
-      batch = read_events(state->keys, *next, limit, member_id, &shared_.loops->history);
+      batch = read_events(from.state->keys, *next, from.limit, member_id, &shared_.loops->history);
       std::string bytes;
       for (auto& response : batch.responses) // advance() needs only their number
         bytes += encode(std::exchange(response, {}), call_.headers.how, true);
       return bytes;
     };
     const bool sent = co_await shared_.send_read(call_, read, check_interval);
-    if (!sent)
+    if (!sent) {
+      waiting_ = std::move(from);
       co_return true;
+    }
     watches_.advance(batch);
     if (batch.cancelled)
       count_watches();
@@ -194,6 +201,12 @@ private:
       send(response);
   }
 
+  struct event_source {
+    state_ptr state;
+    std::int64_t limit = 0;
+    runtime::clock::time_point until;
+  };
+  event_source waiting_; ///< of a response that waits for memory
   watch_service& service_;
   context& shared_;
   rpc& call_;

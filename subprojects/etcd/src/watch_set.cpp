@@ -22,9 +22,12 @@ constexpr const char* denied_reason =
 
 std::optional<key_version> previous_for(const keyspace& keys, const watch& of, const key_version& version) {
   const bool creates = version.create_revision == version.mod_revision;
-  if (!of.prev_kv || creates || version.at.revision <= std::max(of.compacted, keys.head.retained))
+  if (!of.prev_kv || creates || version.at.revision <= of.compacted)
     return std::nullopt;
-  return version_at(keys, version.previous, version.at.revision - 1);
+  auto before = version_at(keys, version.previous, version.at.revision - 1);
+  if (!before && version.at.revision <= keys.head.retained) // the client could not tell that it is missing
+    throw status(errors::compacted);
+  return before;
 }
 
 /// Visits the events of the watch's range as history_index::scan() does. The index pays only if most events are others'.
@@ -112,10 +115,13 @@ event_batch read_events(const keyspace& keys, const watch& of, std::int64_t limi
   } else {
     try {
       out.next = collect_events(keys, of, limit, shared, out.responses);
-    } catch (const status& too_large) {
+    } catch (const status& error) {
       out.cancelled = true;
       out.responses.assign(1, {});
-      out.responses.back().set_cancel_reason(too_large.message);
+      if (error.number == errors::compacted.what)
+        out.responses.back().set_compact_revision(head.compacted);
+      else
+        out.responses.back().set_cancel_reason(error.message);
     }
   }
   for (auto& response : out.responses) {

@@ -166,6 +166,21 @@ TEST_CASE("watches that share the index get the same events, in fewer steps") {
   CHECK(steps[&shared] < steps[nullptr] * 2 / 3);
 }
 
+TEST_CASE("a watch that would lose its previous values is cancelled") {
+  test_keyspace space;
+  watch wanted;
+  wanted.key = "a";
+  wanted.next = 3;
+  wanted.prev_kv = true;
+  wanted.cluster_id = space.head().cluster_id;
+  for (const char* text : {"put {key: 'a'}", "delete_range {key: 'a'}", "compact {revision: 3}"})
+    space.run(text);
+  space.pass(0s);
+  CHECK(read_events(space.keys(), wanted, 3, 1).responses.at(0).events(0).has_prev_kv());
+  space.pass(1s);
+  CHECK(read_events(space.keys(), wanted, 3, 1).responses.at(0).compact_revision() == 3);
+}
+
 TEST_CASE("the pieces of a range are the bytes that protobuf writes") {
   test_keyspace space;
   space.run("lease_grant {ID: -7 TTL: 10}");
