@@ -96,6 +96,25 @@ def test_locks_through_a_failover(place, _):
     equal(one.get(repeated.result().key), b"")
 
 
+def test_many_waiters(place, _):
+    node = place.node(extra=etcd_options()).start()
+    client = Grpc.of(node)
+    held, lease = client.call("Lock", name=b"job", lease=lease_of(client)).key, lease_of(client)
+    first = client.begin("Lock", name=b"job", lease=lease)
+    await_candidates(client, b"job", 2)
+    second = client.begin("Lock", name=b"job", lease=lease)
+    wait_for(lambda: client.call("Range", key=b"job/%x" % lease).kvs[0].version == 2, 10, "the second call")
+    second.cancel()  # the first call must outlive the withdrawal of their key
+    crowd = [client.begin("Lock", name=b"job", lease=one) for one in [lease_of(client) for _ in range(4000)]]
+    wait_for(lambda: client.call("Range", count_only=True, **prefix(b"job/")).count == 4002 or any(one.done() for one in crowd),
+             30, "all to wait")
+    equal({one.details() for one in crowd if one.done()}, set())
+    equal(sum(one.cancel() for one in crowd), 4000)
+    await_candidates(client, b"job", 2)
+    client.call("Unlock", key=held)
+    equal(first.result().key, b"job/%x" % lease)
+
+
 def test_gateway_and_permissions(place, _):
     port = free_port()
     node = place.node(extra=etcd_options("--etcd-local", f"127.0.0.1:{port}", "--etcd-local-user", USER)).start()
@@ -178,5 +197,5 @@ def test_loops(place, _):
 
 
 if __name__ == "__main__":
-    run_apart([test_same_as_etcd, test_locks_through_a_failover, test_gateway_and_permissions, test_probes_and_administration, test_loops],
-              *sys.argv[1:3], chosen=sys.argv[3:])
+    run_apart([test_same_as_etcd, test_locks_through_a_failover, test_gateway_and_permissions, test_probes_and_administration, test_loops,
+               test_many_waiters], *sys.argv[1:3], chosen=sys.argv[3:])
