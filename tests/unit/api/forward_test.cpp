@@ -181,20 +181,20 @@ TEST_CASE("nobody waits for what a silent active was sent once somebody else is 
     world.routing->set(other);
     world.forwarder->open(world.loop.get_executor());
     const auto began = std::chrono::steady_clock::now();
-    asio::steady_timer falls_silent(world.loop, began + 20ms), no_leader(world.loop, began + 40ms),
-        replaced(world.loop, began + 60ms);
-    falls_silent.async_wait([&](const boost::system::error_code&) {
-      auto now = std::make_shared<msg::routing_view>(*other);
-      now->active_silent = silent;
-      world.routing->set(now);
-    });
-    no_leader.async_wait([&](const boost::system::error_code&) { // an election has begun
-      auto now = std::make_shared<msg::routing_view>(*other);
-      now->leader_id.clear();
-      world.routing->set(now);
-    });
-    replaced.async_wait(
-        [&](const boost::system::error_code&) { world.routing->set(standing_of(true, "me")); });
+    const auto silenced = std::make_shared<msg::routing_view>(*other);
+    silenced->active_silent = silent;
+    const auto electing = std::make_shared<msg::routing_view>(*other);
+    electing->leader_id.clear();
+    const std::vector<msg::routing_view_ptr> views{silenced, electing, standing_of(true, "me")};
+    // Each pause begins after the previous view, so that a stalled process skips none.
+    const auto show_views = [&]() -> asio::awaitable<void> {
+      for (const auto& view : views) {
+        asio::steady_timer pause(world.loop, 20ms);
+        co_await pause.async_wait(asio::use_awaitable);
+        world.routing->set(view);
+      }
+    };
+    asio::co_spawn(world.loop, show_views(), asio::detached);
     const auto answer = world.ask("POST", "/api/v3/profiles", "body", {}, true);
     const auto took = std::chrono::steady_clock::now() - began;
     CHECK(answer.body == "mine"); // nothing was sent yet, so it was surely not done
