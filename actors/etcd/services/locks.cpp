@@ -63,6 +63,7 @@ public:
     try {
       for (bool acquired = false; !acquired;) {
         const auto written = co_await put_patiently(request);
+        may_have_key_ = true;
         held_before_ = written.has_prev_kv();
         revision = written.header().revision();
         acquired = co_await await_turn(response, revision);
@@ -214,27 +215,33 @@ private:
     co_return found;
   }
 
-  /// A client that waits for a lock also waits for its turn among the writes.
+  /// A waiter keeps its place while other members fail.
+  [[nodiscard]] bool waits_through(const status& error) const {
+    return error.number == code::unavailable && !call_->is_over() && !call_->headers.requires_leader &&
+           shared_.parts.node.decide(serving::need::local_data) != serving::decision::refuse;
+  }
+
+  /// The put is idempotent. Once it may have taken effect, an error would leave a key for which nobody waits.
   awaitable<pb::PutResponse> put_patiently(const pb::Request& request) {
     for (;;) {
       try {
         co_return co_await run<pb::PutResponse>(request);
       } catch (const status& error) {
-        if (error.message != errors::overloaded.text || call_->is_over())
+        may_have_key_ = may_have_key_ || error.message == errors::timed_out.text;
+        const bool waits_for_turn = error.message == errors::overloaded.text && !call_->is_over();
+        if (!waits_for_turn && !(may_have_key_ && waits_through(error)))
           throw;
       }
       co_await runtime::sleep_for(std::chrono::milliseconds(250));
     }
   }
 
-  /// A waiter keeps its place while members fail.
   awaitable<state_ptr> read_patiently() {
     for (;;) {
       try {
         co_return co_await shared_.read_current(call_, candidates());
       } catch (const status& error) {
-        if (error.number != code::unavailable || call_->is_over() || call_->headers.requires_leader ||
-            shared_.parts.node.decide(serving::need::local_data) == serving::decision::refuse)
+        if (!waits_through(error))
           throw;
       }
       co_await runtime::sleep_for(std::chrono::milliseconds(250));
@@ -289,8 +296,9 @@ private:
   rpc_ptr call_;
   std::string prefix_;
   std::string end_;
-  bool held_before_ =
-      false; ///< its lease may have had the lock before this call, which then must not release it
+  bool may_have_key_ = false;
+  /// Its lease may have had the lock before this call, which then must not release it.
+  bool held_before_ = false;
 };
 
 } // namespace

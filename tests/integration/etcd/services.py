@@ -16,6 +16,7 @@ from harness import PASSWORD, USER, free_port, wait_for
 from input_tools import contains, equal
 from pair_tools import options, run_apart, start_pair
 from recovery_tools import Operator
+from steady import freeze
 
 
 def lease_of(client):
@@ -24,6 +25,11 @@ def lease_of(client):
 
 def await_candidates(client, name, count):
     wait_for(lambda: client.call("Range", **prefix(name + b"/")).count == count, 10, f"{count} candidates")
+
+
+def expect_waiting(call):
+    if call.done():
+        raise AssertionError(f"the waiter has lost its place: {call.details()}" if call.exception() else "two clients hold the lock")
 
 
 def use_lock(one, other):
@@ -91,9 +97,24 @@ def test_locks_through_a_failover(place, _):
         attempt.cancel()  # it must not take the key of the repeated call with it
         active.kill()
         patiently(one.put, b"key")
-        expect(not repeated.done(), "the waiter has lost its place, or two clients hold the lock")
+        expect_waiting(repeated)
         one.call("Unlock", key=held.encode())
     equal(one.get(repeated.result().key), b"")
+
+
+def test_failover_before_the_key_is_confirmed(place, _):
+    active, *others = by_role(etcd_cluster(place))
+    one, other = map(Grpc.of, others)
+    held, leases = one.call("Lock", name=b"job", lease=lease_of(one)).key, [lease_of(one), lease_of(other)]
+    freeze(active)
+    calls = [one.begin("Lock", name=b"job", lease=leases[0]), other.begin("Campaign", name=b"chief", lease=leases[1], value=b"v")]
+    wait_for(lambda: calls[1].done() or active.unread() >= 2, 10, "both puts to be forwarded")
+    active.kill()
+    equal(calls[1].result().leader.key, b"chief/%x" % leases[1])
+    await_candidates(other, b"job", 2)
+    expect_waiting(calls[0])
+    other.call("Unlock", key=held)
+    equal(calls[0].result().key, b"job/%x" % leases[0])
 
 
 def test_many_waiters(place, _):
@@ -198,4 +219,4 @@ def test_loops(place, _):
 
 if __name__ == "__main__":
     run_apart([test_same_as_etcd, test_locks_through_a_failover, test_gateway_and_permissions, test_probes_and_administration, test_loops,
-               test_many_waiters], *sys.argv[1:3], chosen=sys.argv[3:])
+               test_failover_before_the_key_is_confirmed, test_many_waiters], *sys.argv[1:3], chosen=sys.argv[3:])
