@@ -222,11 +222,15 @@ void http_server::state::take_queued(tcp::acceptor& acceptor, std::size_t most) 
 
 /// Takes the connections that the kernel has accepted already. Closing the acceptor would reset them.
 void http_server::state::take_waiting() {
+  has_dropped_syns = true;
   for (auto& acceptor : acceptors) {
+    if (acceptor.is_open()) // so that none arrives between the last accept and the close
+      std::ignore = drop_syns(acceptor.native_handle());
     take_queued(acceptor, SIZE_MAX);
     error_code ec;
     acceptor.close(ec);
   }
+  refresh_clock();
 }
 
 /// Waits until no connection is open, at most until `end`. It cuts late ones itself, because the sweep is too

@@ -8,10 +8,12 @@ import contextlib
 import http.client
 import itertools
 import json
+import pathlib
 import re
 import signal
 import socket
 import struct
+import subprocess
 import sys
 import threading
 import time
@@ -20,7 +22,7 @@ import _paths  # noqa: F401
 from cluster_harness import Cluster
 from core_thread import held, threads
 from costly import basic
-from harness import BASIC, Workplace, client_context, wait_for
+from harness import BASIC, Workplace, client_context, skip_part, wait_for
 from steady import STEADY_ACTIVE, freeze
 from timing import DEADLINE, figure, sized
 
@@ -211,6 +213,26 @@ def role_moves(place):
     assert client.request("GET", "/api/v3/profiles/w0")[0] == 503
 
 
+def arrival_before_the_close(place):
+    """A client that connects after the last accept of a stopping daemon is refused, not reset."""
+    node, trace = place.node().start(), place.path / "trace"
+    rows = map(str.split, pathlib.Path("/proc/net/tcp").read_text().splitlines() + pathlib.Path("/proc/net/tcp6").read_text().splitlines())
+    listeners = [f"--trace-path=socket:[{row[9]}]" for row in rows if row[1].endswith(f":{node.api_port:04X}") and row[3] == "0A"]
+    with trace.open("w") as output:
+        tracer = subprocess.Popen(["strace", "-f", *listeners, "-e", "trace=close", "-e", "inject=close:delay_enter=500000",
+                                   "-p", str(node.process.pid)], stderr=output)
+    wait_for(lambda: "attached" in trace.read_text() or tracer.poll() is not None, 10, "strace to attach")
+    if tracer.poll() is not None:
+        skip_part(f"a slow close: {trace.read_text()}")
+        return
+    node.process.terminate()
+    wait_for(lambda: "close(" in trace.read_text(), 10, "the close of the listener", 0.01)
+    with contextlib.suppress(ConnectionRefusedError):
+        node.client().connect()
+        raise AssertionError("the listener is still open")
+    tracer.wait(DEADLINE)
+
+
 def hung_loop(place):
     """R2: a further loop that hangs leaves its clients without answers, so the role goes as it does for the first."""
     cluster = Cluster(place, extra=[*LOOPS, *STEADY_ACTIVE]).form()
@@ -263,7 +285,7 @@ def main():
         for part in (spread, one_object, one_token, filters, rights, pipelined, reads_alone):
             part(node)
         assert node.terminate() == 0
-    for part in (role_moves, hung_loop):
+    for part in (role_moves, arrival_before_the_close, hung_loop):
         with Workplace(sys.argv[1]) as place:
             part(place)
     for library in sys.argv[2:]:
