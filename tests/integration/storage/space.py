@@ -17,6 +17,7 @@ from input_tools import RAW, contains, equal, replace, status_of
 from pair_tools import metric, options, run_apart, start_pair
 from recovery_tools import Operator
 from space_tools import MIB, create_until_refused, peak_memory, put_key, space
+from steady import freeze
 
 
 def budget(mib):
@@ -53,6 +54,8 @@ def test_log_that_fills_its_disk(place, _):
     node = place.node()
     with mounted(node.root, "size=1g"):
         rewrite(node.start(), 90, keys=4)
+        freeze(node)  # a running node compacts as its disk fills, and the filler would take that space too
+        expect(wal_size(node) > 90 * MIB, f"the log has only {wal_size(node)} bytes to give back")
         fill(node.root)
         node.kill()
         client = node.start().client()
