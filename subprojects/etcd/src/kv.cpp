@@ -94,6 +94,12 @@ void kv_request::require_lease(std::int64_t id) const {
     throw status(errors::lease_not_found);
 }
 
+void kv_request::finish(pb::ResponseHeader& header) {
+  header.set_revision(keys_.head.revision);
+  if (!in_txn_)
+    output_.finish();
+}
+
 range_result select_range(const keyspace& keys, const pb::RangeRequest& request, count_cache* counts) {
   require_revision(keys, request.revision());
   range_result out;
@@ -121,8 +127,8 @@ void kv_request::range(const pb::RangeRequest& request, pb::RangeResponse& respo
   response.set_count(result.count);
   response.set_more(result.more);
   for (const auto& one : result.found)
-    output_.copy(one, *response.add_kvs(), !request.keys_only());
-  response.mutable_header()->set_revision(keys_.head.revision);
+    output_.copy_later(one, *response.add_kvs(), !request.keys_only());
+  finish(*response.mutable_header());
 }
 
 void kv_request::put(const pb::PutRequest& request, pb::PutResponse& response) {
@@ -131,10 +137,10 @@ void kv_request::put(const pb::PutRequest& request, pb::PutResponse& response) {
   if (!current && (request.ignore_value() || request.ignore_lease()))
     throw status(errors::key_not_found);
   if (current && request.prev_kv())
-    output_.copy(*current, *response.mutable_prev_kv());
+    output_.copy_later(*current, *response.mutable_prev_kv());
   writer_.put(request.key(), request.ignore_value() ? current->value : std::string_view(request.value()),
               request.ignore_lease() ? current->lease : request.lease(), current);
-  response.mutable_header()->set_revision(keys_.head.revision);
+  finish(*response.mutable_header());
 }
 
 void kv_request::delete_range(const pb::DeleteRangeRequest& request, pb::DeleteRangeResponse& response) {
@@ -145,7 +151,7 @@ void kv_request::delete_range(const pb::DeleteRangeRequest& request, pb::DeleteR
   for (const auto& one : found) {
     name_bytes += one.name.size();
     if (request.prev_kv())
-      output_.copy(one, *response.add_prev_kvs());
+      output_.copy_later(one, *response.add_prev_kvs());
   }
   if (const auto count = static_cast<std::size_t>(response.deleted());
       should_defer(keys_, count, name_bytes)) {
@@ -154,7 +160,7 @@ void kv_request::delete_range(const pb::DeleteRangeRequest& request, pb::DeleteR
     for (const auto& one : found)
       writer_.erase(one.name);
   }
-  response.mutable_header()->set_revision(keys_.head.revision);
+  finish(*response.mutable_header());
 }
 
 bool kv_request::holds(const pb::Compare& compare) const {
@@ -208,8 +214,10 @@ void kv_request::txn(const pb::TxnRequest& request, pb::TxnResponse& response) {
   }
   for (const auto* operation : selected)
     require_revision(keys_, operation->request_range().revision());
+  in_txn_ = true;
   run_branch(request, response);
-  response.mutable_header()->set_revision(keys_.head.revision);
+  in_txn_ = false;
+  finish(*response.mutable_header());
 }
 
 } // namespace holdfast::etcd

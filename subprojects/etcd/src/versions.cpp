@@ -183,6 +183,23 @@ void response_writer::copy(const key_version& from, pb::KeyValue& into, bool wit
     into.set_value(from.value.data(), from.value.size());
 }
 
+void response_writer::copy_later(const key_version& from, pb::KeyValue& into, bool with_value) {
+  if (!with_value || from.value.size() < limits::kib)
+    return copy(from, into, with_value);
+  assert(from.record);
+  bytes_ += from.value.size();
+  copy(from, into, false);
+  pending_.emplace_back(from, &into);
+}
+
+void response_writer::finish() {
+  for (const auto& [from, into] : pending_) {
+    msg::work_meter::spend(from.value.size() / 16);
+    into->set_value(from.value.data(), from.value.size());
+  }
+  pending_.clear();
+}
+
 void set_header(const head_record& head, std::uint64_t member_id, pb::ResponseHeader& into) {
   into.set_cluster_id(head.cluster_id);
   into.set_member_id(member_id);

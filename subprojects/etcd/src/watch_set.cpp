@@ -52,6 +52,8 @@ void scan_events(const keyspace& keys, const watch& of, history_index* shared,
 /// Returns the first revision that it has not read.
 std::int64_t collect_events(const keyspace& keys, const watch& of, std::int64_t limit, history_index* shared,
                             std::vector<pb::WatchResponse>& responses) {
+  // `output` points into the events, which keep their addresses only if the vector moves its responses.
+  static_assert(std::is_nothrow_move_constructible_v<pb::WatchResponse>);
   response_writer output;
   std::size_t scanned = 0;
   std::size_t in_earlier_fragments = 0;
@@ -80,11 +82,12 @@ std::int64_t collect_events(const keyspace& keys, const watch& of, std::int64_t 
     }
     auto& event = *responses.back().add_events();
     event.set_type(version.is_deletion() ? pb::Event::DELETE : pb::Event::PUT);
-    output.copy(version, *event.mutable_kv());
+    output.copy_later(version, *event.mutable_kv());
     if (before)
-      output.copy(*before, *event.mutable_prev_kv());
+      output.copy_later(*before, *event.mutable_prev_kv());
     return true;
   });
+  output.finish();
   return next;
 }
 

@@ -15,6 +15,7 @@ from etcd_tools import MESSAGES, Gateway, Grpc, Stream, encoded, patiently, pref
 from harness import USER, Workplace, free_port, wait_for
 from input_tools import contains, equal
 from pair_tools import metric
+from space_tools import MIB, peak_memory
 from timing import DEADLINE
 
 import h2.config  # isort: skip
@@ -82,7 +83,7 @@ def nested(depth):
     return request
 
 
-def test_sizes(_, client, __):
+def test_sizes(node, client, __):
     client.put(b"k" * 1000, bytes(1_570_000))
     equal(len(client.get(b"k" * 1000)), 1_570_000)
     contains(refusal(client.put, b"k" * 32_769).text, "at most 32,768")
@@ -90,9 +91,24 @@ def test_sizes(_, client, __):
     error = refusal(client.put, b"k", bytes(3 << 20))
     equal((error.code, error.text[:38]), (8, "grpc: received message larger than max"))
     read = {"request_txn": {"success": [{"request_range": {"key": b"k" * 1000}}] * 4}}
+    before = peak_memory(node)
     contains(refusal(client.call, "Txn", success=[read] * 100).text, "MiB: ask for fewer")
     contains(refusal(client.call, "Txn", success=[{"request_put": {"key": b"undone"}}, *[read] * 100]).text, "MiB: ask for fewer")
     equal((client.get(b"undone"), client.get(b"k")), (None, None))
+    expect(peak_memory(node) - before < 64 * MIB, f"the refused responses took {peak_memory(node) - before} bytes")
+
+
+def test_large_values_in_responses(_, client, __):
+    first, second = b"1" * 5000, b"2" * 5000
+    client.put(b"large", first)
+    watch = client.watch(key=b"large", prev_kv=True)
+    read, put = {"request_range": {"key": b"large"}}, {"request_put": {"key": b"large", "value": second, "prev_kv": True}}
+    before, written, after = client.call("Txn", success=[read, put, {"request_txn": {"success": [read]}}]).responses
+    equal((before.response_range.kvs[0].value, written.response_put.prev_kv.value), (first, first))
+    equal(after.response_txn.responses[0].response_range.kvs[0].value, second)
+    equal(client.call("Put", key=b"large", value=first, prev_kv=True).prev_kv.value, second)
+    equal(client.call("DeleteRange", key=b"large", prev_kv=True).prev_kvs[0].value, first)
+    equal([(one.prev_kv.value, one.kv.value) for one in watch.events(3)], [(first, second), (second, first), (first, b"")])
 
 
 def test_transactions(_, client, __):
@@ -257,5 +273,6 @@ if __name__ == "__main__":
         daemon = place.node(extra=["--etcd-local", f"127.0.0.1:{local_port}", "--etcd-local-user", USER]).start()
         daemon.local_port, local = local_port, Grpc(f"127.0.0.1:{local_port}")
         patiently(local.header)
-        run_tests([test_watches, test_slow_watchers, test_streams, test_sizes, test_transactions, test_many_keys, test_fragments,
-                   test_malformed_grpc, test_malformed_json, test_frame_floods], daemon, local, local_port, chosen=sys.argv[2:])
+        run_tests([test_watches, test_slow_watchers, test_streams, test_sizes, test_large_values_in_responses, test_transactions,
+                   test_many_keys, test_fragments, test_malformed_grpc, test_malformed_json, test_frame_floods],
+                  daemon, local, local_port, chosen=sys.argv[2:])

@@ -36,11 +36,14 @@ private:
   [[nodiscard]] const operation_list& branch_of(const pb::TxnRequest& request) const;
   void run_branch(const pb::TxnRequest& request, pb::TxnResponse& response);
   void require_lease(std::int64_t id) const;
+  /// Ends an operation. Those of a transaction get their values at its end, when the whole size is known.
+  void finish(pb::ResponseHeader& header);
 
   keyspace& keys_;
   revision_writer writer_;
   response_writer output_;
   std::unordered_set<const pb::TxnRequest*> succeeded_;
+  bool in_txn_ = false;
 };
 
 } // namespace holdfast::etcd

@@ -48,9 +48,13 @@ private:
 class response_writer {
 public:
   void copy(const key_version& from, pb::KeyValue& into, bool with_value = true);
+  /// Leaves a large value to finish(), so that refusing a response does not cost its size. `into` must live until then.
+  void copy_later(const key_version& from, pb::KeyValue& into, bool with_value = true);
+  void finish();
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
 
 private:
+  std::vector<std::pair<key_version, pb::KeyValue*>> pending_; ///< each version's record owns its value
   std::size_t bytes_ = 0;
 };
 
