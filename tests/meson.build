@@ -20,6 +20,7 @@ test('no closure dies twice', python, args: [files('check/await_closures.py'), m
 test('references lead somewhere', python, args: [files('check/references.py'), meson.project_source_root()], suite: 'check')
 test('requirements name their code', python, args: [files('../tools/requirements.py'), '--check', meson.project_source_root()],
   suite: 'check')
+test('OpenAPI operations have IDs, tags and types', python, args: [files('check/openapi.py'), meson.project_source_root()], suite: 'check')
 test('who may include whom', python, args: [files('check/arrows.py'), meson.project_source_root()], suite: 'check')
 test('no folder, no file and no function is too large', python, args: [files('check/sizes.py'), meson.project_source_root()], suite: 'check')
 test('a soak keeps to its time', python, args: [files('check/soak.py'), meson.project_source_root()], suite: 'check')
