@@ -823,6 +823,16 @@ components:
         Node: {type: string}
         Cluster: {type: string}
         Generated: {type: array, items: {type: string}}
+        ClusterGenerated: {type: array, items: {type: string}}
+        CA: {type: string}
+        CAState: {type: string}
+        Kept: {type: string}
+        NodeCA: {type: string}
+    CAStateChange:
+      type: object
+      required: [State]
+      properties:
+        State: {type: string, enum: [prepared, issuing]}
     CertificateNames:
       type: object
       properties:
@@ -859,6 +869,8 @@ components:
         Phase: {type: string}
         Done: {type: boolean}
         Behind: {type: array, items: {type: string}}
+        CAFingerprint: {type: string}
+        Warnings: {type: array, items: {type: string}}
     Peer:
       type: object
       properties:
@@ -873,6 +885,7 @@ components:
         Offline: {type: boolean}
         ApiFingerprint: {type: string}
         ClusterFingerprint: {type: string}
+        CAFingerprint: {type: string}
         LastArtifactCommitHandled: {type: integer, format: int64}
     ClusterState:
       type: object
@@ -3185,6 +3198,15 @@ paths:
       responses:
         "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/PublicCertificates"}}}}
         default: {$ref: "#/components/responses/Error"}
+  /api/v3/system/cert/ca:
+    put:
+      operationId: setCAState
+      tags: [certificates]
+      summary: "Create the API CA, or also issue the generated certificates from it; superusers alone. 409 until an upgrade is finished."
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/CAStateChange"}}}}
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/PublicCertificates"}}}}
+        default: {$ref: "#/components/responses/Error"}
   /api/v3/system/cert/names:
     get:
       operationId: getCertificateNames
@@ -3615,7 +3637,7 @@ paths:
     post:
       operationId: rotateRoot
       tags: [certificates]
-      summary: "Replace the trust root that signs. Now: earlier roots are believed no more; Tokens: every API token ends. Superusers alone."
+      summary: "Replace the trust root that signs. Now: earlier roots are believed no more; Tokens: every API token ends, and the API CA is replaced. Superusers alone."
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/RotationRequest"}}}}
       responses:
         "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Rotation"}}}}

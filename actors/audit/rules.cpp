@@ -74,6 +74,8 @@ constexpr auto audited_events = std::to_array<audited_event>({
     {"trust_root_signs", "activate", "ca/", "root"},
     {"trust_root_dropped", "delete", "ca/", "root"},
     {"trust_renewed", "update", "ca"},
+    {"api_ca_generated", "create", "certificates/ca"},
+    {"api_ca_requested", "update", "certificates/ca"},
     {"cluster_certificate_written", "update", "certificates/cluster"},
     {"api_certificate_read", "update", "certificates/node"},
     {"api_certificate_renewed", "update", "certificates/node"},

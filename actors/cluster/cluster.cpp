@@ -163,6 +163,9 @@ awaitable<msg::cluster_answer_ptr> cluster::answer(msg::cluster_call call) {
   const auto hand = [this](auto&& one) { return hand_on(std::forward<decltype(one)>(one)); };
   msg::cluster_answer out;
   const auto changes = node_.changes();
+  const bool enrols = std::holds_alternative<msg::enrol_node>(call) || std::holds_alternative<msg::init_cluster>(call) ||
+                      std::holds_alternative<msg::join_cluster>(call) ||
+                      std::holds_alternative<msg::get_join_progress>(call);
   try {
     if (known_.closed)
       out = refused(outcome::unavailable, "the node is shutting down");
@@ -172,6 +175,8 @@ awaitable<msg::cluster_answer_ptr> cluster::answer(msg::cluster_call call) {
       out = co_await life_.conclude(name, std::visit(hand, std::move(call)));
     if (node_.changes() != changes)
       co_await upkeep_.publish();
+    if (enrols && out.status == outcome::done && known_.state->consensus_enabled)
+      co_await await_certificates();
   } catch (const std::exception& failure) {
     runtime::rethrow_cancellation(failure);
     msg::log_line("cluster_call").with("verb", name).with("reason", failure.what()).error();
@@ -189,6 +194,21 @@ awaitable<msg::cluster_answer> cluster::enrol(msg::enrol_node call) {
   if (out.ok())
     co_await certificate_.renew();
   co_return out;
+}
+
+/// Once a node has entered a cluster, its certificate changes. Tickets and clients must not pin the one before. A failure
+/// to issue it is reported on its own, and does not undo the enrolment.
+awaitable<void> cluster::await_certificates() {
+  co_await upkeep_.publish();
+  const std::function<bool()> issued = [this] { return !config_.awaits_certificate(); };
+  const bool changed = co_await wait_until(issued, std::chrono::seconds(3));
+  poke();
+  const std::function<bool()> recorded = [this] {
+    const auto own = known_.records().members.find(known_.state->consensus_id);
+    return own == known_.records().members.end() || own->second.api_fingerprint == config_.api_fingerprint();
+  };
+  if (changed)
+    co_await wait_until(recorded, std::chrono::seconds(1));
 }
 
 std::vector<std::string> cluster::newcomers() const {

@@ -65,6 +65,7 @@ private:
   void compare_starts();
   void renew_trust();
   void note_upgrade();
+  boost::asio::awaitable<void> await_certificates();
 
   answer_t hand_on(msg::enrol_node call) { return enrol(std::move(call)); }
   answer_t enrol(msg::enrol_node call);

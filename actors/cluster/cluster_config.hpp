@@ -22,6 +22,7 @@
 #include "nodefiles/host_facts.hpp"
 #include "nodefiles/join_file.hpp"
 #include "nodefiles/state_repairs.hpp"
+#include "store/api_ca.hpp"
 #include "store/standby_records.hpp"
 
 #include <boost/asio/any_io_executor.hpp>
@@ -56,6 +57,13 @@ struct loaded_facts {
   msg::links_setup_ptr links;
 };
 
+/// The certificate that this node presents at its own address.
+struct own_certificate {
+  std::string supplied{};   ///< PEM, if an operator has supplied it
+  std::string legacy{};     ///< PEM, if it is self-signed and no CA of the node can vouch for a successor
+  net::pem_pair restored{}; ///< if it is the installed cluster certificate of a backup
+};
+
 struct cluster_config {
   boost::asio::any_io_executor executor;
   runtime::asker* ask = nullptr;
@@ -79,6 +87,12 @@ struct cluster_config {
   std::function<std::string()> own_fingerprint;
   /// Shows this certificate where clients meet the cluster as a whole; an empty one: this node's everywhere.
   std::function<void(const net::pem_pair&, const net::cluster_front&)> show_cluster;
+  /// Gives the daemon the API CA, which issues this node's certificate, and the generated cluster certificates.
+  std::function<void(const msg::api_ca_record&, std::vector<std::string>)> show_api_ca =
+      [](const msg::api_ca_record&, const std::vector<std::string>&) {};
+  std::function<own_certificate()> node_certificate = [] { return own_certificate{}; };
+  /// Whether the API CA has yet to issue this node's certificate. Asking speeds that up.
+  std::function<bool()> awaits_certificate = [] { return false; };
   /// Never waits.
   std::function<msg::installed_program()> installed = [] { return msg::installed_program{}; };
   /// Begins the orderly end of the process. Empty: nobody would start it again.

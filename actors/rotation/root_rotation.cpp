@@ -113,6 +113,8 @@ awaitable<bool> root_rotation::read_facts() {
   };
   roots_rev_ = revision_of(msg::roots_key);
   token_rev_ = revision_of(msg::token_key);
+  api_ca_rev_ = revision_of(msg::api_ca_key);
+  api_ca_ = msg::read_api_ca(view).value_or(msg::api_ca_record{});
   const auto global = view.get(msg::cluster_prefix, msg::global_key);
   global_rev_ = global ? global->rev : msg::revision{};
   secrets_ = msg::read_system_secrets(view);
@@ -201,27 +203,22 @@ awaitable<void> root_rotation::renew_token() {
 }
 
 /// Whoever holds a root from before is no longer believed for it alone, and the roots go at once.
-awaitable<std::string> root_rotation::distrust(std::string principal) {
+void root_rotation::distrust(msg::transaction& tx) const {
   msg::trust_record record;
   for (const auto& root : picture_.roots)
     record.cut_below = std::max(record.cut_below, root.number + 1);
   record.drop = true;
   record.why = "an operator distrusts all earlier roots";
-  record.by = principal;
+  record.by = tx.principal;
   record.time_ms = static_cast<std::uint64_t>(msg::wall_ms());
-  msg::transaction tx;
-  tx.principal = std::move(principal);
   tx.preconditions.push_back(unchanged(msg::roots_key, roots_rev_));
   tx.mutations.push_back({std::string(msg::cluster_prefix), std::string(msg::trust_key), to_json(record)});
-  return write(std::move(tx));
 }
 
 /// New secrets behind all API tokens: every login and every machine's token ends.
-awaitable<std::string> root_rotation::end_tokens(std::string principal) {
+void root_rotation::end_tokens(msg::transaction& tx) const {
   const msg::system_secrets fresh{net::random_text(secret_size), net::random_text(secret_size)};
   const std::string prefix(msg::cluster_secrets_prefix);
-  msg::transaction tx;
-  tx.principal = std::move(principal);
   tx.mutations.push_back({prefix, std::string(msg::base_token_secret), msg::secret_json(fresh.base_token)});
   tx.mutations.push_back(
       {prefix, std::string(msg::system_grantor_secret), msg::secret_json(fresh.system_grantor)});
@@ -236,7 +233,30 @@ awaitable<std::string> root_rotation::end_tokens(std::string principal) {
     tx.mutations.push_back({std::string(msg::cluster_prefix), std::string(msg::global_key), to_json(global)});
     tx.mutations.push_back({prefix, std::string(msg::certificate_key), std::nullopt});
   }
-  return write(std::move(tx));
+  if (api_ca_.wanted) {
+    auto next = api_ca_;
+    next.revoke();
+    tx.preconditions.push_back(unchanged(msg::api_ca_key, api_ca_rev_));
+    tx.mutations.push_back({prefix, std::string(msg::api_ca_key), json::encode(next)});
+  }
+}
+
+awaitable<std::string> root_rotation::revoke(msg::rotation_order order) {
+  msg::transaction tx;
+  tx.principal = order.principal;
+  if (order.tokens)
+    end_tokens(tx);
+  if (order.distrust)
+    distrust(tx);
+  const bool installed = order.tokens && facts_.certificate.given;
+  auto trouble = co_await write(std::move(tx));
+  if (trouble.empty() && installed)
+    msg::log_line("installed_certificate_revoked")
+        .with("principal", order.principal)
+        .journal("The installed cluster certificate is no longer used, because its key may have leaked. Install one "
+                 "with a new key: holdfast system certs set")
+        .warn();
+  co_return trouble;
 }
 
 awaitable<msg::trust_status> root_rotation::status() {
@@ -271,21 +291,16 @@ awaitable<msg::trust_status> root_rotation::rotate(msg::rotation_order order) {
                                     : "this node is not active: send the request to the active node";
     co_return out;
   }
-  if (order.tokens) {
-    out.trouble = co_await end_tokens(order.principal);
+  if (order.tokens || order.distrust) {
+    out.trouble = co_await revoke(order);
     if (!out.trouble.empty())
       co_return out;
   }
   const auto newest = std::ranges::max(out.roots, {}, &msg::root_row::number).number;
   const bool under_way = newest != out.roots.front().number && !order.distrust;
   const auto target = under_way ? newest : newest + 1;
-  if (order.distrust) {
-    out.trouble = co_await distrust(order.principal);
-    if (!out.trouble.empty())
-      co_return out;
-  } else if (!under_way) {
+  if (!order.distrust && !under_way)
     asked_ = order.principal;
-  }
   const auto deadline = runtime::clock::now() + answer_limit;
   while (!out.done && !closed_ && runtime::clock::now() < deadline) {
     const auto seen = looks_.version();

@@ -11,6 +11,7 @@
 #include "messages/links.hpp"
 #include "messages/notice.hpp"
 #include "messages/rotation.hpp"
+#include "store/api_ca.hpp"
 #include "store/system_secrets.hpp"
 
 #include <boost/asio/any_io_executor.hpp>
@@ -54,8 +55,10 @@ private:
   [[nodiscard]] static msg::precondition unchanged(std::string_view key, msg::revision rev);
   boost::asio::awaitable<bool> write_step(const planned_step& step);
   boost::asio::awaitable<void> renew_token();
-  boost::asio::awaitable<std::string> distrust(std::string principal);
-  boost::asio::awaitable<std::string> end_tokens(std::string principal);
+  /// One transaction, so that no successor of a revoked secret is sealed for a root that is revoked with it.
+  boost::asio::awaitable<std::string> revoke(msg::rotation_order order);
+  void distrust(msg::transaction& tx) const;
+  void end_tokens(msg::transaction& tx) const;
   /// Why this node's clock is not to decide; empty: it may.
   [[nodiscard]] std::string clock_trouble() const;
   /// The ConsensusID, as far as it is known here.
@@ -70,6 +73,8 @@ private:
   msg::revision roots_rev_;
   msg::revision token_rev_;
   msg::revision global_rev_; ///< of the cluster's settings
+  msg::revision api_ca_rev_;
+  msg::api_ca_record api_ca_;
   msg::system_secrets secrets_;
   msg::cluster_facts facts_;
   trust_picture picture_;

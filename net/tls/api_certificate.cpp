@@ -1,6 +1,9 @@
 #include "net/tls/api_certificate.hpp"
 
+#include "crypto/certificate_memory.hpp"
 #include "crypto/openssl_text.hpp"
+#include "crypto/random.hpp"
+#include "net/tls/api_ca.hpp"
 #include "net/tls/generated_certificate.hpp"
 #include "net/tls/pem.hpp"
 #include "net/tls/signature.hpp"
@@ -28,6 +31,7 @@
 #include <cstring>
 #include <ctime>
 #include <mutex>
+#include <optional>
 
 namespace holdfast::net {
 
@@ -52,10 +56,10 @@ std::mutex api_certificate_files;
   throw tls_error(what + ": " + openssl_error());
 }
 
-void add_extension(X509* cert, int nid, const std::string& value) {
+void add_extension(X509* cert, X509* issuer, int nid, const std::string& value) {
   X509V3_CTX context;
   X509V3_set_ctx_nodb(&context);
-  X509V3_set_ctx(&context, cert, cert, nullptr, nullptr, 0);
+  X509V3_set_ctx(&context, issuer, cert, nullptr, nullptr, 0);
   const std::unique_ptr<X509_EXTENSION, decltype(&X509_EXTENSION_free)> extension(
       X509V3_EXT_conf_nid(nullptr, &context, nid, value.c_str()), &X509_EXTENSION_free);
   if (!extension || X509_add_ext(cert, extension.get(), -1) != 1)
@@ -77,13 +81,18 @@ std::string text_of(const bio_ptr& bio) {
   return {data, static_cast<std::size_t>(size)};
 }
 
-pem_pair to_pem(X509* cert, EVP_PKEY* key) {
-  const bio_ptr cert_bio(BIO_new(BIO_s_mem()), &BIO_free);
-  const bio_ptr key_bio(BIO_new(BIO_s_secmem()), &BIO_free);
-  if (PEM_write_bio_X509(cert_bio.get(), cert) != 1 ||
-      PEM_write_bio_PrivateKey(key_bio.get(), key, nullptr, nullptr, 0, nullptr, nullptr) != 1)
+std::string to_pem(X509* cert) {
+  const bio_ptr bio(BIO_new(BIO_s_mem()), &BIO_free);
+  if (PEM_write_bio_X509(bio.get(), cert) != 1)
     fail_certificate("cannot write the API certificate as PEM");
-  return {text_of(cert_bio), text_of(key_bio)};
+  return text_of(bio);
+}
+
+pem_pair to_pem(X509* cert, EVP_PKEY* key) {
+  const bio_ptr key_bio(BIO_new(BIO_s_secmem()), &BIO_free);
+  if (PEM_write_bio_PrivateKey(key_bio.get(), key, nullptr, nullptr, 0, nullptr, nullptr) != 1)
+    fail_certificate("cannot write the API certificate as PEM");
+  return {to_pem(cert), text_of(key_bio)};
 }
 
 std::string read_file(const fs::path& path) {
@@ -180,8 +189,32 @@ bool answers_for(const certificate_info& shown, const certificate_names& names) 
 
 namespace {
 
-pem_pair sign_self(const key_ptr& key, const certificate_names& names, std::chrono::hours validity) {
-  const x509_ptr cert(X509_new(), &X509_free);
+constexpr std::chrono::hours ten_years{24 * 3650};
+constexpr std::string_view api_ca_name = "Holdfast API CA ";
+
+struct certificate_order {
+  std::string common_name;
+  certificate_names names{};
+  std::chrono::hours validity = ten_years;
+  std::optional<int> path_length{}; ///< set for a CA
+};
+
+certificate_order server_order(const certificate_names& names, std::chrono::hours validity = ten_years) {
+  return {names.dns.empty() ? "holdfast" : names.dns.back().substr(0, 64), names, validity};
+}
+
+certificate_order ca_order(std::string common_name, int path_length) {
+  return {std::move(common_name), {}, 10 * ten_years, path_length};
+}
+
+key_ptr generate_api_key() {
+  return {EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", "P-256"), &EVP_PKEY_free};
+}
+
+/// Self-signed if `issuer` is null.
+x509_ptr sign_certificate(const certificate_order& order, const key_ptr& key, X509* issuer,
+                          const key_ptr& issuer_key) {
+  x509_ptr cert(X509_new(), &X509_free);
   if (!key || !cert)
     fail_certificate("cannot make a key for the API certificate");
   std::array<unsigned char, api_serial_bytes> serial{};
@@ -193,36 +226,109 @@ pem_pair sign_self(const key_ptr& key, const certificate_names& names, std::chro
   X509_set_version(cert.get(), 2);
   ASN1_TIME_set(X509_getm_notBefore(cert.get()), api_valid_from);
   auto now = std::max(std::time(nullptr), earliest_plausible_time);
-  X509_time_adj_ex(X509_getm_notAfter(cert.get()), static_cast<int>(validity.count() / 24),
-                   static_cast<long>(validity.count() % 24) * 3600, &now);
+  X509_time_adj_ex(X509_getm_notAfter(cert.get()), static_cast<int>(order.validity.count() / 24),
+                   static_cast<long>(order.validity.count() % 24) * 3600, &now);
   auto* subject = X509_get_subject_name(cert.get());
-  const std::string common = names.dns.empty() ? "holdfast" : names.dns.back().substr(0, 64);
   X509_NAME_add_entry_by_txt(subject, "O", MBSTRING_UTF8, reinterpret_cast<const unsigned char*>("Holdfast"),
                              -1, -1, 0);
   X509_NAME_add_entry_by_txt(subject, "CN", MBSTRING_UTF8,
-                             reinterpret_cast<const unsigned char*>(common.c_str()), -1, -1, 0);
-  X509_set_issuer_name(cert.get(), subject);
+                             reinterpret_cast<const unsigned char*>(order.common_name.c_str()), -1, -1, 0);
+  if (issuer == nullptr)
+    issuer = cert.get();
+  X509_set_issuer_name(cert.get(), X509_get_subject_name(issuer));
   X509_set_pubkey(cert.get(), key.get());
-  add_extension(cert.get(), NID_basic_constraints, "critical,CA:FALSE");
-  add_extension(cert.get(), NID_key_usage, "critical,digitalSignature");
-  add_extension(cert.get(), NID_ext_key_usage, "serverAuth");
+  const auto add = [&](int nid, const std::string& value) { add_extension(cert.get(), issuer, nid, value); };
+  add(NID_basic_constraints,
+      order.path_length ? fmt::format("critical,CA:TRUE,pathlen:{}", *order.path_length) : "critical,CA:FALSE");
+  add(NID_key_usage, order.path_length ? "critical,keyCertSign,cRLSign" : "critical,digitalSignature");
+  add(NID_ext_key_usage, "serverAuth"); // in a CA, it limits all that the CA issues
   // Without these, OpenSSL confuses certificates with the same subject in one CA file.
-  add_extension(cert.get(), NID_subject_key_identifier, "hash");
-  add_extension(cert.get(), NID_authority_key_identifier, "keyid:always");
-  if (const auto alternatives = subject_names(names); !alternatives.empty())
-    add_extension(cert.get(), NID_subject_alt_name, alternatives);
-  if (X509_sign(cert.get(), key.get(), EVP_sha256()) == 0)
+  add(NID_subject_key_identifier, "hash");
+  add(NID_authority_key_identifier, "keyid:always");
+  if (const auto alternatives = subject_names(order.names); !alternatives.empty())
+    add(NID_subject_alt_name, alternatives);
+  if (X509_sign(cert.get(), issuer_key.get(), EVP_sha256()) == 0)
     fail_certificate("cannot sign the API certificate");
-  return to_pem(cert.get(), key.get());
+  return cert;
 }
 
-constexpr std::chrono::hours ten_years{24 * 3650};
+pem_pair sign_self(const key_ptr& key, const certificate_names& names, std::chrono::hours validity) {
+  return to_pem(sign_certificate(server_order(names, validity), key, nullptr, key).get(), key.get());
+}
 
 } // namespace
 
 pem_pair make_self_signed(const certificate_names& names, std::chrono::hours validity) {
-  const key_ptr key(EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", "P-256"), &EVP_PKEY_free);
-  return sign_self(key, names, validity);
+  return sign_self(generate_api_key(), names, validity);
+}
+
+pem_pair make_api_ca() {
+  const auto key = generate_api_key();
+  const auto order = ca_order(std::string(api_ca_name) + random_hex(8), 0);
+  return to_pem(sign_certificate(order, key, nullptr, key).get(), key.get());
+}
+
+std::string make_node_ca(const std::string& node_key) {
+  const auto key = read_pem_key(node_key, "the node's key");
+  return to_pem(sign_certificate(ca_order("Holdfast node CA " + random_hex(8), 1), key, nullptr, key).get());
+}
+
+pem_pair issue_certificate(const pem_pair& ca, const certificate_names& names, const std::string& key,
+                           const std::string& node_ca) {
+  const auto issuer = read_certificate(ca.cert);
+  const auto issuer_key = read_pem_key(ca.key, "the API CA's key");
+  const auto own_key = key.empty() ? generate_api_key() : read_pem_key(key, "the certificate's key");
+  auto out =
+      to_pem(sign_certificate(server_order(names), own_key, issuer.handle(), issuer_key).get(), own_key.get());
+  if (node_ca.empty()) {
+    out.cert += ca.cert;
+    return out;
+  }
+  const auto cross = sign_certificate(ca_order(issuer.info().subject, 0), issuer_key,
+                                      read_certificate(node_ca).handle(), own_key);
+  out.cert += to_pem(cross.get()) + node_ca;
+  return out;
+}
+
+bool names_api_ca(const std::string& pem) {
+  return read_once(pem, read_certificate).info().issuer.starts_with(api_ca_name);
+}
+
+bool names_issuer(const std::string& pem, const std::string& ca) {
+  return read_once(pem, read_certificate).info().issuer == read_once(ca, read_certificate).info().subject;
+}
+
+bool matches_any(const std::string& pem, const certificate_names& names) {
+  const auto cert = read_once(pem, read_certificate);
+  const auto has_name = [&cert](const std::string& name) {
+    return X509_check_host(cert.handle(), name.data(), name.size(), 0, nullptr) == 1;
+  };
+  const auto has_ip = [&cert](const std::string& ip) {
+    return X509_check_ip_asc(cert.handle(), ip.c_str(), 0) == 1;
+  };
+  return std::ranges::any_of(names.dns, has_name) || std::ranges::any_of(names.ips, has_ip);
+}
+
+std::string leaf_of(const std::string& pem) {
+  return to_pem(read_certificate(pem).handle());
+}
+
+namespace {
+
+std::string cluster_certificate_mark(const pem_pair& pair) {
+  return "# Restored key of the cluster certificate " + read_once(pair.cert, read_certificate).info().fingerprint + "\n";
+}
+
+} // namespace
+
+pem_pair mark_as_cluster_certificate(pem_pair pair) {
+  if (!is_marked_as_cluster_certificate(pair))
+    pair.key.insert(0, cluster_certificate_mark(pair));
+  return pair;
+}
+
+bool is_marked_as_cluster_certificate(const pem_pair& pair) {
+  return pair.key.starts_with(cluster_certificate_mark(pair));
 }
 
 pem_pair load_or_make_api_certificate(const fs::path& cert, const fs::path& key) {
@@ -271,9 +377,12 @@ bool is_operator_certificate(const std::string& pem) {
   auto* issuer = X509_get_issuer_name(cert.get());
   std::array<char, 16> organization{};
   X509_NAME_get_text_by_NID(issuer, NID_organizationName, organization.data(), organization.size());
+  std::array<char, 65> common_name{};
+  X509_NAME_get_text_by_NID(issuer, NID_commonName, common_name.data(), common_name.size());
+  const bool own_issuer = X509_NAME_cmp(issuer, X509_get_subject_name(cert.get())) == 0 ||
+                          std::string_view(common_name.data()).starts_with(api_ca_name);
   // An operator may use the same organization. The serial numbers of openssl and other tools have other lengths.
-  return std::string_view(organization.data()) != "Holdfast" ||
-         X509_NAME_cmp(issuer, X509_get_subject_name(cert.get())) != 0 || X509_NAME_entry_count(issuer) != 2 ||
+  return std::string_view(organization.data()) != "Holdfast" || !own_issuer || X509_NAME_entry_count(issuer) != 2 ||
          ASN1_STRING_length(X509_get0_serialNumber(cert.get())) != static_cast<int>(api_serial_bytes) ||
          X509_get_key_usage(cert.get()) != KU_DIGITAL_SIGNATURE ||
          X509_get_extended_key_usage(cert.get()) != XKU_SSL_SERVER;
@@ -302,6 +411,13 @@ bool have_same_key(const std::string& left, const std::string& right) {
   const auto one = read_certificate(left);
   const auto other = read_certificate(right);
   return EVP_PKEY_eq(X509_get0_pubkey(one.handle()), X509_get0_pubkey(other.handle())) == 1;
+}
+
+void append_generated(std::vector<std::string>& list, std::string pem) {
+  constexpr std::size_t most_listed = 16;
+  if (list.size() >= most_listed)
+    list.erase(list.begin() + 1); // the first one is pinned most widely
+  list.push_back(std::move(pem));
 }
 
 bool replace_certificate(const fs::path& cert, const std::string& expected, const std::string& next) {

@@ -16,9 +16,16 @@ struct public_certificates {
   std::string cluster; ///< empty outside a cluster
   /// What this node has generated with one key. If `node` is not among them, an operator supplied it.
   std::vector<std::string> generated;
+  std::vector<std::string> cluster_generated{}; ///< the same for `cluster`
+  std::string ca{};                             ///< the API CA; empty: there is none
+  std::string ca_state{};                       ///< none, pending, prepared or issuing; empty: not known
+  std::string kept{};                           ///< see msg::api_ca_record
+  std::string node_ca{};                        ///< see api_ca.hpp; may be empty
 
   static void fields(auto& self, auto&& map) {
     map("Node", self.node, "Cluster", self.cluster, "Generated", self.generated);
+    map("ClusterGenerated", self.cluster_generated, "CA", self.ca, "CAState", self.ca_state);
+    map("Kept", self.kept, "NodeCA", self.node_ca);
   }
 };
 
@@ -31,6 +38,8 @@ struct public_certificates {
 [[nodiscard]] std::string sign_again(const pem_pair& pair, const certificate_names& names);
 /// Compares the public keys of two PEM certificates. Throws identity_error.
 [[nodiscard]] bool have_same_key(const std::string& left, const std::string& right);
+/// Adds to a bounded list of the certificates of one key.
+void append_generated(std::vector<std::string>& list, std::string pem);
 /// Writes `next` to the file `cert` if it still holds `expected`; otherwise returns false. Atomic with respect to
 /// write_api_certificate(). Blocks. Throws tls_error.
 [[nodiscard]] bool replace_certificate(const std::filesystem::path& cert, const std::string& expected,

@@ -135,6 +135,12 @@ def served_certificate(node):
     return ssl.get_server_certificate((node.address, etcd_port(node)))
 
 
+def trusted_certificates(node):
+    """The served chain, which ends in a root."""
+    with socket.create_connection((node.address, etcd_port(node)), DEADLINE) as plain, client_context().wrap_socket(plain) as secure:
+        return "".join(one.public_bytes() for one in secure._sslobj.get_unverified_chain())  # public only from Python 3.13 on
+
+
 class Stream:
     """A call with a stream in each direction."""
 
@@ -182,7 +188,7 @@ class Grpc:
         """Logged in, unless `user` is None."""
         def connect():  # anew for each attempt, because a node that has just joined changes its certificate
             client = cls(f"{node.address}:{etcd_port(node)}",
-                         grpc.ssl_channel_credentials(served_certificate(node).encode(), key, certificate))
+                         grpc.ssl_channel_credentials(trusted_certificates(node).encode(), key, certificate))
             if user:
                 client.token = client.call("Authenticate", name=user, password=password).token
             return client
@@ -258,7 +264,7 @@ class Etcdctl:
     def __init__(self, place, *nodes, user=f"{USER}:{PASSWORD}"):
         need_program("etcdctl")
         authority = place.path / f"etcd-ca-{etcd_port(nodes[0])}.pem"
-        authority.write_text("".join(map(served_certificate, nodes)))
+        authority.write_text("".join(map(trusted_certificates, nodes)))
         self.words = ["etcdctl", "--endpoints", ",".join(f"https://{node.address}:{etcd_port(node)}" for node in nodes),
                       "--cacert", authority, "--user", user, "--dial-timeout", "30s", "--command-timeout", "30s"]
         self.variables = {"PATH": os.environ["PATH"], "ETCDCTL_API": "3"}

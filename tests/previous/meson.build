@@ -4,6 +4,8 @@ foreach release : ['0.1.0', '0.2.0', '0.3.0', '0.4.0']
 endforeach
 test('stored objects that break newer rules', python, args: [files('newer_rules.py'), holdfastd_exe, holdfast_exe],
   suite: 'integration', timeout: 150)
+test('a cluster of 0.4.0 switches to the API CA', python, args: [files('ca_switch.py'), holdfastd_exe, holdfast_exe],
+  suite: 'integration', timeout: 150)
 test('templates stored without parsing', python, args: [files('old_templates.py'), holdfastd_exe], suite: 'integration', timeout: 150)
 test('bootenvs stored without reading their ISOs', python, args: [files('old_bootenvs.py'), holdfastd_exe], suite: 'integration',
   timeout: 150)

@@ -106,12 +106,21 @@ private:
     std::string api_url;                ///< for clients on this host
     std::string certificate;            ///< the node's own, as it is served
     std::vector<std::string> renew_for; ///< the names of a new one; empty: none is needed
+    msg::api_ca_record issuer;          ///< of the new one; empty: it is self-signed
+    bool separate;                      ///< see needs_separate_certificate()
     bool operator==(const access_facts&) const = default;
   };
   /// Before the loops run, so that the files exist when the first request is served.
   void start_access();
   [[nodiscard]] access_facts current_access() const;
   [[nodiscard]] net::public_certificates public_certificates() const;
+  void connect_certificates(cluster::cluster_config& config);
+  [[nodiscard]] bool serves_generated_certificate() const;
+  /// Whether this member presents a restored cluster certificate that is not valid at its own address.
+  [[nodiscard]] bool needs_separate_certificate() const;
+  /// What is to issue this node's certificate: an empty record for a self-signed one, and nothing while that is unknown.
+  [[nodiscard]] std::optional<msg::api_ca_record> current_issuer() const;
+  [[nodiscard]] bool has_wrong_issuer() const;
   /// Those of store/certificate_names.hpp, or nothing until the log is replayed. The first call sets `log_end`.
   boost::asio::awaitable<std::optional<std::vector<std::string>>>
   read_added_names(std::optional<std::uint64_t>& log_end);
@@ -191,6 +200,10 @@ private:
   signal_inbox signals_;
   runtime::published<std::pair<access_facts, net::pem_pair>> access_work_; ///< for update_access()
   runtime::published<std::vector<std::string>> generated_certificates_;
+  runtime::published<std::string> node_ca_;
+  std::optional<msg::api_ca_record> api_ca_;               ///< nothing until the store is readable; loop thread
+  std::vector<std::string> cluster_certificates_;          ///< those generated with the current key; loop thread
+  boost::asio::steady_timer access_pause_{loop_.context()}; ///< cancelled to check the certificate at once
   std::atomic<bool> access_failed_ = false;
   bool loops_stopped_ = false;
   bool ending_ = false;               ///< loop thread

@@ -45,6 +45,7 @@ cluster::cluster_config service::make_cluster_config() {
   config.show_cluster = [this](const net::pem_pair& pem, const net::cluster_front& front) {
     certificates_->show_cluster(pem, front);
   };
+  connect_certificates(config);
   config.installed = [this] { return installed_.look(); };
   if (settings_.supervised)
     config.restart = [this] { signals_.put(restart_asked); };

@@ -5,7 +5,9 @@
 #include "crypto/random.hpp"
 #include "crypto/sealed_value.hpp"
 #include "net/tls/api_certificate.hpp"
+#include "net/tls/signature.hpp"
 #include "objects/model/model.hpp"
+#include "store/api_ca.hpp"
 #include "store/backup_record.hpp"
 #include "store/key_records.hpp"
 #include "store/param_secret.hpp"
@@ -32,11 +34,20 @@ std::string secrets_for_backup(const msg::object_view& view, const net::pem_pair
   secrets.text("ParamSecret", read_param_secret(view));
   if (installed)
     secrets.text("Cert", pem.cert).text("Key", pem.key);
+  const auto facts = msg::read_cluster_facts(view);
+  if (installed && facts.global && facts.global->consensus_enabled && !facts.certificate.given)
+    secrets.flag("OfMember", true);
+  const auto ca = msg::read_api_ca(view).value_or(msg::api_ca_record{});
+  if (ca.wanted)
+    secrets.raw("CA", json::encode(msg::api_ca_record{true, ca.issues, ca.cert, ca.key}));
   const auto plain = secrets.take();
+  const auto ca_id = ca.is_pending() ? "pending" : ca.wanted ? net::pem_fingerprint(ca.cert) : std::string();
   const auto sealed = net::seal_value(key, plain);
   msg::json_object out;
-  out.text("Id", net::sha256_hex(sealed ? key + plain : installed ? pem.cert : std::string()));
+  out.text("Id", net::sha256_hex(sealed ? key + plain : (installed ? pem.cert : std::string()) + ca_id));
   out.text("RecoveryKey", key).flag("HasCertificate", installed);
+  if (ca.wanted)
+    out.text("CA", ca_id);
   if (sealed)
     out.raw("Sealed", sealed->json());
   return out.take();

@@ -1,7 +1,9 @@
 #include "actors/api/system/certificate_routes.hpp"
 
 #include "actors/runtime/clock.hpp"
+#include "net/tls/api_ca.hpp"
 #include "net/tls/signature.hpp"
+#include "store/api_ca.hpp"
 #include "store/certificate_names.hpp"
 #include "util/log_line.hpp"
 
@@ -48,18 +50,30 @@ names_change parse_names_change(const request_context& ctx, std::string_view bod
   return out;
 }
 
-/// Why a name that is added now would not appear in the certificate, or not stay there. Empty if it would.
-std::string why_names_are_fixed(const msg::object_view& view, const net::public_certificates& shown) {
-  const auto facts = msg::read_cluster_facts(view);
-  if (shown.cluster.empty() ? std::ranges::count(shown.generated, shown.node) == 0 : facts.certificate.given)
-    return "The certificate was supplied by an administrator, so Holdfast does not change it: install one "
-           "with the name, using holdfast system certs set";
+std::string why_releases_differ(const msg::cluster_facts& facts) {
   for (const auto& [id, member] : facts.members) {
     if (member.version != HOLDFAST_VERSION)
       return fmt::format("Member {} runs version {}: upgrade all members first",
                          member.name.empty() ? id : member.name, member.version);
   }
   return {};
+}
+
+/// The certificate that gets the added names. A member may present a supplied one in its place.
+std::string named_certificate(const net::public_certificates& shown, const system_services& with) {
+  const auto served = with.node.certificate().cert;
+  const bool hidden = with.node.ha_state()->consensus_enabled && shown.cluster.empty();
+  return hidden && !shown.cluster_generated.empty() ? shown.cluster_generated.back() : served;
+}
+
+/// Why a name that is added now would not appear in the certificate, or not stay there. Empty if it would.
+std::string why_names_are_fixed(const msg::object_view& view, const net::public_certificates& shown) {
+  const auto facts = msg::read_cluster_facts(view);
+  const bool of_node = shown.cluster.empty() && (shown.cluster_generated.empty() || !facts.global);
+  if (of_node ? std::ranges::count(shown.generated, shown.node) == 0 : facts.certificate.given)
+    return "The certificate was supplied by an administrator, so Holdfast does not change it: install one "
+           "with the name, using holdfast system certs set";
+  return why_releases_differ(facts);
 }
 
 std::string names_response(const std::vector<std::string>& names, const std::string& certificate) {
@@ -76,7 +90,7 @@ awaitable<net::http_response> await_names(request_context& ctx, system_services&
   const auto deadline = runtime::clock::now() + std::chrono::seconds(5);
   runtime::timer pause(ctx.exchange->executor());
   for (;;) {
-    const std::string served = with.node.certificate().cert;
+    const auto served = named_certificate(with.certificates(), with);
     const bool late = runtime::clock::now() > deadline;
     // A removed name stays if it is also the host's or the cluster's own.
     if ((late || !must_change || served != before) &&
@@ -115,7 +129,7 @@ awaitable<net::http_response> post_certificate_names(request_context& ctx, syste
   const auto fixed = why_names_are_fixed(*view, shown());
   if (!fixed.empty() && !change.add.empty())
     throw names_error(ctx, fixed, http_status::conflict);
-  std::string before = with.node.certificate().cert;
+  auto before = named_certificate(shown(), with);
   if (names != old_names) {
     const std::string prefix(msg::cluster_prefix);
     const std::string key(msg::certificate_names_key);
@@ -138,6 +152,65 @@ awaitable<net::http_response> post_certificate_names(request_context& ctx, syste
   co_return co_await await_names(ctx, with, std::move(names), std::move(before), removed);
 }
 
+/// Responds once this node presents the CA's certificates, or only has the CA if `issues` is false.
+awaitable<net::http_response> await_api_ca(request_context& ctx, system_services& with, bool issues) {
+  const auto deadline = runtime::clock::now() + std::chrono::seconds(15);
+  runtime::timer pause(ctx.exchange->executor());
+  for (;;) {
+    const auto shown = with.certificates();
+    const auto follows = [&shown](const std::string& pem) {
+      return pem.empty() || net::is_operator_certificate(pem) || net::names_issuer(pem, shown.ca);
+    };
+    if (!shown.ca.empty() &&
+        (!issues || (shown.ca_state == "issuing" && follows(shown.node) && follows(shown.cluster))))
+      co_return json_response(json::encode(shown));
+    if (runtime::clock::now() > deadline)
+      throw names_error(ctx,
+                        "The change is saved, but the certificates do not follow yet: see holdfast status",
+                        http_status::gateway_timeout);
+    pause.expires_after(std::chrono::milliseconds(50));
+    co_await pause.async_wait(boost::asio::use_awaitable);
+  }
+}
+
+awaitable<net::http_response> put_api_ca_state(request_context& ctx, system_services& with) {
+  const auto body = json::parse(co_await ctx.json_body(1024));
+  const auto state = body && body->IsObject() ? std::string(json::text_at(*body, "State")) : std::string();
+  if (state != "prepared" && state != "issuing")
+    throw names_error(ctx, "The body must be an object whose State is prepared or issuing",
+                      http_status::bad_request);
+  const auto view = co_await ctx.view();
+  const auto facts = msg::read_cluster_facts(*view);
+  if (facts.global && facts.global->consensus_enabled && facts.format() < msg::api_ca_format)
+    throw names_error(
+        ctx,
+        "The API CA needs a finished upgrade: upgrade all members, then run holdfast ha upgrade --finish",
+        http_status::conflict);
+  const auto before = msg::read_api_ca(*view);
+  if (!before)
+    throw names_error(ctx, "This node cannot decrypt the cluster's secrets: see holdfast status",
+                      http_status::service_unavailable);
+  auto next = *before;
+  next.wanted = true;
+  if (state == "issuing") {
+    next.issues = true;
+    next.kept.clear();
+  }
+  if (next != *before) {
+    msg::transaction tx;
+    msg::put_api_ca(tx, *view, next);
+    const auto written = co_await ctx.write(std::move(tx), view);
+    if (written.status == msg::write_status::conflict)
+      throw names_error(ctx, "The API CA was changed concurrently: repeat the command",
+                        http_status::conflict);
+    msg::log_line("api_ca_requested")
+        .with("principal", ctx.who->name())
+        .journal(ctx.who->name() + (next.issues ? " switched to the API CA." : " prepared the API CA."))
+        .info();
+  }
+  co_return co_await await_api_ca(ctx, with, state == "issuing");
+}
+
 awaitable<net::http_response> get_public_certificates(const certificate_source& shown) {
   co_return json_response(json::encode(shown()));
 }
@@ -146,6 +219,8 @@ awaitable<net::http_response> get_public_certificates(const certificate_source& 
 
 void add_certificate_routes(router& into, system_services& with, const certificate_source& shown) {
   using net::http_method;
+  with.certificates = [&shown] { return shown(); };
+  into.add(http_method::put, "system/cert/ca", admit::superuser(), bind_handler(put_api_ca_state, with));
   into.add(http_method::get, "system/cert/public", admit::anybody(),
            [&shown](request_context&) { return get_public_certificates(shown); });
   into.add(http_method::get, "system/cert/names", admit::superuser(),

@@ -1,4 +1,4 @@
-// system/cert/public and system/cert/names. Event loop only.
+// system/cert/public, names and ca. Event loop only.
 #pragma once
 
 #include "actors/api/system/system_services.hpp"

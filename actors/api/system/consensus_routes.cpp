@@ -8,7 +8,9 @@
 #include "actors/api/system/system_services.hpp"
 #include "actors/protocol/member_protocol.hpp"
 #include "actors/runtime/clock.hpp"
+#include "crypto/certificate_memory.hpp"
 #include "net/tls/api_certificate.hpp"
+#include "net/tls/signature.hpp"
 #include "objects/bootstrap.hpp"
 #include "objects/model/model.hpp"
 #include "objects/text/time_span.hpp"
@@ -101,6 +103,16 @@ awaitable<net::http_response> get_consensus_active(request_context&, system_serv
   co_return json_response(json::quoted(status.active_id));
 }
 
+std::string with_ca_fingerprint(std::string peers, const std::string& ca) {
+  json::document rows;
+  if (ca.empty() || !msg::parse_value(peers, rows, msg::call_depth))
+    return peers;
+  const auto fingerprint = net::read_once(ca, net::read_certificate).info().fingerprint;
+  for (auto& row : rows.GetArray())
+    json::set_member(row, "CAFingerprint", json::make_text(fingerprint, rows.GetAllocator()), rows.GetAllocator());
+  return json::compact(rows);
+}
+
 awaitable<net::http_response> get_peers(request_context&, system_services& with) {
   auto status = co_await status_of(with);
   // While consensus does not respond here, clients need the other members most. Their state is unknown.
@@ -123,7 +135,7 @@ awaitable<net::http_response> get_peers(request_context&, system_services& with)
       row.consensus_addr = state->consensus_addr;
     }
   }
-  co_return json_response(peers_json(*with.node.ha_state(), status));
+  co_return json_response(with_ca_fingerprint(peers_json(*with.node.ha_state(), status), with.certificates().ca));
 }
 
 awaitable<net::http_response> get_state(request_context& ctx, system_services& with) {
@@ -411,6 +423,19 @@ awaitable<msg::api_health> health_of_api(system_services& with) {
     with.certificate_read = std::move(shown.cert);
   }
   out.certificate_ends_s = with.certificate_ends_s;
+  const auto seconds = [](std::chrono::system_clock::time_point time) {
+    return std::chrono::duration_cast<std::chrono::seconds>(time.time_since_epoch()).count();
+  };
+  if (out.certificate_ends_s != 0)
+    out.certificate_starts_s = seconds(net::read_once(with.certificate_read, net::read_certificate).info().not_before);
+  // Behind a load balancer, clients see only the cluster's certificate.
+  if (const auto shown = with.certificates(); !shown.cluster.empty() && shown.cluster != shown.node &&
+                                              !with.node.ha_state()->load_balanced &&
+                                              std::ranges::count(shown.generated, shown.node) == 0) {
+    const auto own = net::read_once(shown.node, net::read_certificate);
+    out.node_certificate_starts_s = seconds(own.info().not_before);
+    out.node_certificate_ends_s = seconds(own.info().not_after);
+  }
   const auto read = co_await with.shared.store.read(msg::consistency::local);
   if (read.view) {
     out.log_bytes = installed_model().log_bytes(*read.view);

@@ -7,6 +7,7 @@
 #include "actors/api/http/router.hpp"
 #include "actors/api/system/actor_rates.hpp"
 #include "actors/api/system/node_client.hpp"
+#include "net/tls/generated_certificate.hpp"
 
 namespace holdfast::api {
 
@@ -20,6 +21,7 @@ struct system_services {
   std::string certificate_read{};       ///< PEM of the certificate that ends at the next one
   std::int64_t certificate_ends_s = 0;
   bool operator_certificate = false; ///< of certificate_read
+  std::function<net::public_certificates()> certificates = [] { return net::public_certificates{}; };
   msg::revision params_read{};       ///< the revision of params for which has_secure_params holds
   bool has_secure_params = false;
   /// Each returns the metrics of an optional capability, in Prometheus's text format.

@@ -1,7 +1,12 @@
 // system/consensus/roots and system/consensus/rotate: the trust between the members (contract §8.4).
 // Requirements: TLS-04, HST-22.
 #include "actors/api/system/system_services.hpp"
+#include "actors/runtime/clock.hpp"
+#include "net/tls/signature.hpp"
+#include "util/json_fields.hpp"
 #include "util/json_value.hpp"
+
+#include <boost/asio/use_awaitable.hpp>
 
 namespace holdfast::api {
 
@@ -22,6 +27,31 @@ awaitable<net::http_response> get_roots(request_context& ctx, system_services& w
   co_return json_response(msg::to_json(status.roots));
 }
 
+/// What the revocation of all tokens means for clients that verify certificates.
+std::vector<std::string> certificate_warnings(const net::public_certificates& before) {
+  std::vector<std::string> out;
+  if (!before.ca.empty() || before.ca_state == "pending")
+    out.emplace_back("the API CA is replaced: give every client a new file from `holdfast system certs export`");
+  else if (!before.cluster.empty())
+    out.emplace_back("the cluster certificate is replaced: give clients a new file from `holdfast system certs export`");
+  if (!before.cluster.empty() && net::is_operator_certificate(before.cluster))
+    out.emplace_back("the installed cluster certificate is no longer used, because every member had its key: have it "
+                     "revoked, and install one with a new key with `holdfast system certs set`");
+  return out;
+}
+
+/// The fingerprint of the API CA that has replaced `revoked`. Empty if it takes longer than usual.
+awaitable<std::string> await_next_api_ca(request_context& ctx, system_services& with, std::string revoked) {
+  runtime::timer pause(ctx.exchange->executor());
+  for (const auto deadline = runtime::clock::now() + std::chrono::seconds(3); runtime::clock::now() < deadline;) {
+    if (const auto ca = with.certificates().ca; !ca.empty() && ca != revoked)
+      co_return net::pem_fingerprint(ca);
+    pause.expires_after(std::chrono::milliseconds(20));
+    co_await pause.async_wait(boost::asio::use_awaitable);
+  }
+  co_return std::string();
+}
+
 /// Forwarded to the active node, whose rotation actor answers when all is done.
 awaitable<net::http_response> post_rotate(request_context& ctx, system_services& with) {
   msg::rotation_order order;
@@ -38,10 +68,19 @@ awaitable<net::http_response> post_rotate(request_context& ctx, system_services&
     }
   }
   order.principal = ctx.who->name();
+  const auto before = order.tokens ? with.certificates() : net::public_certificates{};
   const auto status = co_await with.node.rotate(std::move(order));
   if (!status.trouble.empty())
     refuse_rotation(ctx, status.trouble, 409);
-  co_return json_response(msg::to_json(status));
+  std::string next_ca;
+  if (!before.ca.empty())
+    next_ca = co_await await_next_api_ca(ctx, with, before.ca);
+  auto out = msg::to_json(status);
+  if (!next_ca.empty())
+    out.insert(out.size() - 1, ",\"CAFingerprint\":" + json::quoted(next_ca));
+  if (const auto warnings = certificate_warnings(before); !warnings.empty())
+    out.insert(out.size() - 1, ",\"Warnings\":" + json::encode(warnings));
+  co_return json_response(std::move(out));
 }
 
 } // namespace

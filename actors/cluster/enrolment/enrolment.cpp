@@ -4,6 +4,7 @@
 #include "actors/cluster/enrolment/reach_trial.hpp"
 #include "actors/cluster/operation/dissolution.hpp"
 #include "actors/cluster/own_record.hpp"
+#include "actors/cluster/upkeep/cluster_certificate.hpp"
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/tasks.hpp"
 #include "crypto/random.hpp"
@@ -357,6 +358,9 @@ msg::ha_state enrolment::founded_state(const msg::ha_state& posted,
 awaitable<msg::cluster_answer> enrolment::write_founding(const msg::ha_state& next,
                                                          raft::cluster_id cluster_id) {
   const auto old = *known_.state;
+  const auto view = co_await node_.view(msg::consistency::local);
+  if (!view)
+    co_return refused(outcome::unavailable, "This node's store does not respond: try again in a moment");
   // First what no log tells again: should this process end now, the next start completes the rest.
   auto local = old;
   local.consensus_addr = next.consensus_addr;
@@ -376,6 +380,7 @@ awaitable<msg::cluster_answer> enrolment::write_founding(const msg::ha_state& ne
                               std::string(msg::global_key),
                               of_pair ? msg::expectation::exists : msg::expectation::absent,
                               {}});
+  add_founding_certificates(tx, *view, config_.node_certificate(), msg::synchronous(old));
   const auto written = co_await node_.write(std::move(tx));
   if (written.status == msg::write_status::applied)
     co_return msg::cluster_answer{};

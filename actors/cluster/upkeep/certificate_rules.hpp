@@ -3,7 +3,7 @@
 #pragma once
 
 #include "net/tls/api_certificate.hpp"
-#include "store/cluster_records.hpp"
+#include "store/api_ca.hpp"
 #include "util/ip_text.hpp"
 
 #include <chrono>
@@ -29,9 +29,16 @@ namespace holdfast::cluster {
 [[nodiscard]] bool is_locked(const msg::cluster_facts& facts);
 /// The record to write. Nothing outside a cluster, and while the present one will do or is locked. One that an
 /// operator gave stays, whatever it names; it is written again where the cluster's settings do not have its
-/// fingerprint. Throws net::tls_error.
+/// fingerprint. The API CA keeps the key, so that a client which has pinned an earlier certificate can verify the next.
+/// Throws net::tls_error.
 [[nodiscard]] std::optional<msg::certificate_record>
 next_certificate(const msg::cluster_facts& facts, std::chrono::system_clock::time_point now,
-                 const std::vector<std::string>& added_names = {});
+                 const std::vector<std::string>& added_names = {}, const msg::api_ca_record& ca = {});
+
+/// Whether the active node is to generate the API CA now.
+[[nodiscard]] bool is_api_ca_due(const msg::cluster_facts& facts, const msg::api_ca_record& ca);
+/// Whether a member presents `supplied` (PEM; may be empty) in place of the cluster's certificate.
+[[nodiscard]] bool presents_supplied(const msg::cluster_facts& facts, const msg::api_ca_record& ca,
+                                     const std::string& supplied);
 
 } // namespace holdfast::cluster

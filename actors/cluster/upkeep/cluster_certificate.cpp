@@ -2,6 +2,8 @@
 
 #include "actors/cluster/commands/settings_plans.hpp"
 #include "actors/cluster/upkeep/certificate_rules.hpp"
+#include "net/tls/api_ca.hpp"
+#include "net/tls/generated_certificate.hpp"
 #include "nodefiles/certificate_file.hpp"
 #include "store/certificate_names.hpp"
 #include "util/log_line.hpp"
@@ -17,6 +19,26 @@ constexpr auto certificate_read_limit = 2s;
 
 } // namespace
 
+void add_founding_certificates(msg::transaction& tx, const msg::object_view& view, const own_certificate& own,
+                               bool was_pair) {
+  auto ca = msg::read_api_ca(view).value_or(msg::api_ca_record{});
+  ca.kept = ca.issues ? std::string() : own.legacy;
+  ca.wanted = ca.issues = ca.prefers_supplied = true;
+  ca.was_pair = was_pair;
+  msg::put_api_ca(tx, view, ca);
+  if (!own.restored.cert.empty())
+    tx.mutations.push_back({std::string(msg::cluster_secrets_prefix), std::string(msg::certificate_key),
+                            to_json(msg::certificate_record{own.restored.cert, own.restored.key, true})});
+}
+
+void cluster_certificate::follow_api_ca(const msg::object_view& view) {
+  const auto ca = msg::read_api_ca(view);
+  if (!ca)
+    return;
+  ca_ = *ca;
+  config_.show_api_ca(ca_, msg::read_generated_certificates(view));
+}
+
 void cluster_certificate::show(const msg::cluster_facts& facts) {
   const auto& members = known_.members();
   if (!known_.has_members() || known_.is_enrolling())
@@ -24,7 +46,8 @@ void cluster_certificate::show(const msg::cluster_facts& facts) {
   const bool member = !members.removed && !members.members.empty() && known_.state->consensus_enabled;
   if (member && (!facts.global || is_locked(facts))) // what was shown last goes on
     return;
-  shown_ = member ? facts.certificate : msg::certificate_record{};
+  const bool shared = member && !presents_supplied(facts, ca_, config_.node_certificate().supplied);
+  shown_ = shared ? facts.certificate : msg::certificate_record{};
   const auto where = member ? front_of(*facts.global) : net::cluster_front{};
   config_.show_cluster(net::pem_pair(shown_.cert, shown_.key), where);
 }
@@ -41,7 +64,8 @@ awaitable<void> cluster_certificate::keep() {
 }
 
 bool cluster_certificate::is_due(const msg::consensus_status& status) const {
-  return !status.active_id.empty() && status.active_id == status.node_id;
+  return !status.active_id.empty() && status.active_id == status.node_id &&
+         (known_.state->consensus_enabled || ca_.is_pending());
 }
 
 awaitable<msg::view_ptr> cluster_certificate::read_as_active() {
@@ -55,26 +79,45 @@ awaitable<msg::view_ptr> cluster_certificate::read_as_active() {
   co_return read.value->view;
 }
 
+awaitable<void> cluster_certificate::generate_api_ca(msg::view_ptr view, msg::api_ca_record ca) {
+  const auto made = net::make_api_ca();
+  ca.cert = made.cert;
+  ca.key = made.key;
+  msg::transaction tx;
+  msg::put_api_ca(tx, *view, ca);
+  const auto written = co_await node_.write(std::move(tx));
+  if (written.status == msg::write_status::applied)
+    msg::log_line("api_ca_generated")
+        .with("fingerprint", net::pem_fingerprint(ca.cert))
+        .journal("A new API CA was generated. Clients get it from holdfast system certs export.")
+        .info();
+}
+
 awaitable<void> cluster_certificate::renew() {
-  constexpr int tries = 2; // the second one finds what somebody else wrote in the same moment
+  // Each write is followed by a read, which also finds what somebody else wrote in the same moment.
+  constexpr int tries = 4;
   for (int i = 0; i < tries; ++i) {
     const auto view = co_await read_as_active();
     if (!view)
       co_return;
-    auto facts = msg::read_cluster_facts(*view);
+    const auto facts = msg::read_cluster_facts(*view);
+    const auto ca = msg::read_api_ca(*view);
+    if (!ca)
+      co_return;
+    follow_api_ca(*view);
+    if (is_api_ca_due(facts, *ca)) {
+      co_await generate_api_ca(view, *ca);
+      continue;
+    }
     const auto next =
-        next_certificate(facts, std::chrono::system_clock::now(), msg::read_certificate_names(*view));
+        next_certificate(facts, std::chrono::system_clock::now(), msg::read_certificate_names(*view), *ca);
     if (!next) {
       show(facts);
       co_return;
     }
     const auto written = co_await write(view, *next, "system");
-    if (written.status == msg::write_status::applied) {
-      facts.certificate = *next;
-      show(facts);
+    if (written.status == msg::write_status::applied)
       msg::log_line("cluster_certificate_written").with("ha_id", facts.global->ha_id).info();
-      co_return;
-    }
   }
 }
 
@@ -104,7 +147,8 @@ awaitable<msg::cluster_answer> cluster_certificate::replace(msg::set_certificate
 
 awaitable<msg::write_result> cluster_certificate::write(msg::view_ptr view, msg::certificate_record next,
                                                         std::string principal) {
-  auto global = msg::read_cluster_facts(*view).global.value_or(msg::global_record{});
+  const auto facts = msg::read_cluster_facts(*view);
+  auto global = facts.global.value_or(msg::global_record{});
   global.api_fingerprint = net::pem_fingerprint(next.cert);
   const std::string prefix(msg::cluster_prefix);
   const std::string secrets(msg::cluster_secrets_prefix);
@@ -114,6 +158,15 @@ awaitable<msg::write_result> cluster_certificate::write(msg::view_ptr view, msg:
   tx.preconditions.push_back(unchanged_since(*view, secrets, msg::certificate_key));
   tx.mutations.push_back({prefix, std::string(msg::global_key), to_json(global)});
   tx.mutations.push_back({secrets, std::string(msg::certificate_key), to_json(next)});
+  if (!next.given && net::names_api_ca(next.cert)) {
+    auto list = msg::read_generated_certificates(*view);
+    if (facts.certificate.key != next.key)
+      list.clear();
+    else if (list.empty()) // the self-signed one, whose fingerprint clients may have
+      list.push_back(facts.certificate.cert);
+    net::append_generated(list, net::leaf_of(next.cert));
+    tx.mutations.push_back({prefix, std::string(msg::generated_certificates_key), json::encode(list)});
+  }
   co_return co_await node_.write(std::move(tx));
 }
 

@@ -40,6 +40,8 @@ awaitable<upkeep::published> upkeep::publish() {
   out.store = co_await node_.view(msg::consistency::local, look_limit);
   if (out.store)
     known_.backup_made_ms = msg::read_backup_record(*out.store).made_ms;
+  if (out.store)
+    with_.certificate.follow_api_ca(*out.store);
   with_.certificate.show(
       known_.records()); // before anything is waited for, so that these are the newest facts
   with_.shown.publish();
@@ -92,7 +94,11 @@ awaitable<bool> upkeep::look() {
   const bool judged = co_await with_.repair.judge_if_doubted();
   again = again || judged;
   co_await with_.copied.judge();
-  if (known_.closed || !known_.state->consensus_enabled || known_.join.has_value())
+  if (known_.closed || known_.join.has_value())
+    co_return again;
+  if (with_.certificate.is_due(seen))
+    co_await with_.certificate.renew();
+  if (!known_.state->consensus_enabled)
     co_return again;
   if (known_.role.role == raft::role::leader) {
     const bool led = co_await lead(view, seen);
@@ -100,8 +106,6 @@ awaitable<bool> upkeep::look() {
   } else {
     known_.vote_waits.clear();
   }
-  if (with_.certificate.is_due(seen))
-    co_await with_.certificate.renew();
   co_await with_.records.refresh_own(seen);
   co_return again;
 }

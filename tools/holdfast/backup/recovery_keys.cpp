@@ -2,6 +2,7 @@
 
 #include "crypto/random.hpp"
 #include "crypto/sealed_value.hpp"
+#include "net/tls/signature.hpp"
 #include "nodefiles/state_file.hpp"
 #include "store/cluster_records.hpp"
 #include "store/key_records.hpp"
@@ -45,6 +46,7 @@ struct key_record {
   std::string path;
   std::string id; ///< empty: the file is missing or corrupt
   bool has_certificate = false;
+  std::string ca_id;
   net::sealed_value sealed;
 };
 
@@ -69,6 +71,7 @@ std::vector<key_record> read_key_files(const std::string& folder, const backup_r
       continue;
     one.id = msg::text_at(doc, "Id");
     one.has_certificate = msg::flag_at(doc, "HasCertificate");
+    one.ca_id = msg::text_at(doc, "CA");
     if (doc.HasMember("Sealed") && doc["Sealed"].IsObject())
       one.sealed = sealed_in(doc["Sealed"]);
   }
@@ -196,7 +199,13 @@ recovered_secrets recover_secrets(const std::string& folder, const backup_record
   bool sealed = false;
   bool opened = false;
   bool certificate_lost = false;
+  const auto global = msg::read_cluster_facts(state).global;
+  const auto stored_ca = msg::read_api_ca(state); // a standalone node's log has it unencrypted
+  out.ca = stored_ca.value_or(msg::api_ca_record{});
+  std::string newest_ca;
   for (const auto& file : read_key_files(folder, record)) {
+    if (!file.ca_id.empty())
+      newest_ca = file.ca_id;
     sealed = sealed || !file.sealed.payload.empty();
     out.encrypted = sealed || file.id.empty();
     const auto plain = key_file.empty() ? std::nullopt : keys.open(file.sealed);
@@ -213,8 +222,16 @@ recovered_secrets recover_secrets(const std::string& folder, const backup_record
     if (file.has_certificate) { // the newest, because an earlier one may have expired
       out.certificate = msg::text_at(doc, "Cert");
       out.certificate_key = msg::text_at(doc, "Key");
+      out.of_cluster = global && global->consensus_enabled && !msg::flag_at(doc, "OfMember");
     }
+    if (doc.HasMember("CA"))
+      json::read_value(doc["CA"], out.ca);
   }
+  // Only the newest CA will do, whatever point is restored: an earlier one was replaced because its key had leaked.
+  if (!out.ca.cert.empty() && !newest_ca.empty() && net::pem_fingerprint(out.ca.cert) != newest_ca)
+    out.ca.revoke();
+  out.ca.kept.clear();
+  out.ca_lost = out.ca.cert.empty() && (!stored_ca || !newest_ca.empty());
   if (!key_file.empty() && sealed && !opened)
     throw failure{key_file + " is not the recovery key of " + folder +
                   ". Name the key that was set when the backup was made"};
@@ -227,7 +244,10 @@ std::string recovery_warning(const std::string& folder, const backup_record& rec
   const auto files = read_key_files(folder, record);
   if (!files.empty() && !files.back().sealed.payload.empty())
     return {};
-  const auto lost = recover_secrets(folder, record, state, {}).lost;
+  const auto secrets = recover_secrets(folder, record, state, {});
+  auto lost = secrets.lost;
+  if (secrets.ca_lost)
+    lost += lost.empty() ? "the API CA that clients trust" : ", and the API CA that clients trust";
   return lost.empty() ? std::string()
                       : "warning: this backup has no recovery key, so a restore would lose " + lost +
                             ". Run `holdfast backup key FILE`, then back up again";

@@ -3,11 +3,13 @@
 // The key file is one line: "holdfast-recovery-key-1:" and 64 hex digits, the seed of an X25519 key pair. The server knows only
 // the public key and encrypts its secrets for it (subprojects/crypto/include/crypto/sealed_value.hpp). Each change of them adds a file, which never expires:
 //
-//   keys/000001.json  {"Id","RecoveryKey","HasCertificate","Sealed","Sha256"}
+//   keys/000001.json  {"Id","RecoveryKey","HasCertificate","CA","Sealed","Sha256"}
 //
-// "Sealed" holds {"ParamSecret","Cert","Key"}, and is absent while no recovery key is set.
+// "Sealed" holds {"ParamSecret","Cert","Key","OfMember","CA"}, and is absent while no recovery key is set. The outer "CA" is
+// the fingerprint of the API CA, or "pending".
 #pragma once
 
+#include "store/api_ca.hpp"
 #include "tools/holdfast/backup/log_replay.hpp"
 
 #include <string>
@@ -29,6 +31,9 @@ struct recovered_secrets {
   std::string param_secret; ///< empty: keep what the state has
   std::string certificate;  ///< PEM; empty: there is none
   std::string certificate_key;
+  bool of_cluster = false; ///< it was installed for the whole cluster
+  msg::api_ca_record ca{};
+  bool ca_lost = false;
   bool encrypted = false; ///< the folder has, or should have, secrets for a recovery key
   std::string lost;       ///< what cannot be restored, for the operator; empty: nothing
 };

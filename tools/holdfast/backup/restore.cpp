@@ -1,7 +1,7 @@
 #include "tools/holdfast/backup/backup_work.hpp"
 
 #include "crypto/random.hpp"
-#include "net/tls/api_certificate.hpp"
+#include "net/tls/api_ca.hpp"
 #include "store/backup_record.hpp"
 #include "store/base_payload.hpp"
 #include "store/certificate_names.hpp"
@@ -117,20 +117,22 @@ void forget_key_clients(replay::object_store& store) {
 }
 
 /// The state as a node finds it that has just cut its log.
-replay::snapshot_ptr lone_state(const replayed_log& log, const std::string& param_secret) {
+replay::snapshot_ptr lone_state(const replayed_log& log, const recovered_secrets& secrets) {
   replay::object_store store;
   store.load(log.state->state());
   forget_cluster(store);
   forget_key_clients(store);
   forget_unpacked_isos(store);
-  if (!param_secret.empty()) {
-    msg::transaction recover;
-    recover.principal = "restore";
-    recover.time = store.state().time;
+  msg::transaction recover;
+  recover.principal = "restore";
+  recover.time = store.state().time;
+  if (!secrets.param_secret.empty())
     recover.mutations.push_back({std::string(msg::cluster_secrets_prefix),
-                                 std::string(msg::secure_param_secret), msg::secret_json(param_secret)});
+                                 std::string(msg::secure_param_secret), msg::secret_json(secrets.param_secret)});
+  if (secrets.ca.wanted)
+    msg::put_api_ca(recover, *store.snapshot(), secrets.ca);
+  if (!recover.mutations.empty())
     store.apply(store.applied_index() + 1, std::move(recover));
-  }
   store.apply(store.applied_index() + 1, msg::activation{{}, store.state().active.epoch});
   store.apply(store.applied_index() + 1, msg::compact_mark{store.state().generation + 1});
   return store.snapshot();
@@ -278,12 +280,13 @@ public:
       fs::create_directories(fs::path(path_) / name);
       fs::permissions(fs::path(path_) / name, fs::perms::owner_all);
     }
-    const auto state = lone_state(log, secrets.param_secret);
+    const auto state = lone_state(log, secrets);
     end_ = {{state->applied_index()}, {std::max<std::uint64_t>(log.term, 1)}};
     write_log(path_, state->state(), end_.term.value, raft::parse_node_id(node_).value());
-    if (!secrets.certificate.empty())
+    const net::pem_pair installed(secrets.certificate, secrets.certificate_key);
+    if (!installed.cert.empty())
       net::write_api_certificate(path_ + "/server.crt", path_ + "/server.key",
-                                 {secrets.certificate, secrets.certificate_key});
+                                 secrets.of_cluster ? net::mark_as_cluster_certificate(installed) : installed);
   }
 
   void finish() {
@@ -333,6 +336,10 @@ void restore_node(const restore_wish& wish, std::ostream& out) {
         "this backup has no recovery key, so " + secrets.lost +
         " cannot be restored. If you exported the "
         "secret of secure params, import it (PUT system/param-secret) before any new value is set");
+  if (secrets.ca_lost)
+    point.warnings.push_back(
+        std::string("the API CA is not restored") + (wish.recovery_key.empty() ? " without a recovery key" : "") +
+        ", so clients need a new file: run `holdfast system certs export` after `holdfast ha init`");
   require_complete(wish, lost);
 
   std::optional<new_base_root> root;

@@ -1,5 +1,6 @@
 #include "tools/holdfast/certificates/certificate_commands.hpp"
 
+#include "net/tls/api_ca.hpp"
 #include "net/tls/generated_certificate.hpp"
 #include "net/tls/pem.hpp"
 #include "net/tls/signature.hpp"
@@ -42,21 +43,90 @@ bool is_paired(session& server) {
   return !http_status::is_error(response.status) && flag(parse_json(response.body, "the response"), "Paired");
 }
 
+bool lags_behind_ca(const net::public_certificates& shown) {
+  const auto lags = [&shown](const std::string& pem) {
+    return !pem.empty() && pem != shown.kept && !net::is_operator_certificate(pem) &&
+           !net::names_issuer(pem, shown.ca);
+  };
+  return shown.ca_state == "pending" ||
+         (shown.ca_state == "issuing" && (lags(shown.node) || lags(shown.cluster)));
+}
+
+/// Waits while the CA or its certificates are being replaced.
+net::public_certificates settled_certificates(session& server, bool must_issue = false) {
+  constexpr int most_tries = 150;
+  for (int tries = 0; tries < most_tries; ++tries) {
+    auto shown = fetch_certificates(server);
+    if (!lags_behind_ca(shown) && (!must_issue || (shown.ca_state == "issuing" && shown.kept.empty())))
+      return shown;
+    server.pause(std::chrono::milliseconds(100));
+  }
+  throw failure{server.endpoint() +
+                " has no certificates from the current API CA yet: see holdfast status, then repeat "
+                "the command"};
+}
+
+net::public_certificates change_api_ca(context& c, bool issues) {
+  request what;
+  what.method = "PUT";
+  what.path = "system/cert/ca";
+  what.body = msg::json_object().text("State", issues ? "issuing" : "prepared").take();
+  const auto response = c.server().call_any(std::move(what));
+  if (response.status == http_status::not_found || response.status == http_status::method_not_allowed)
+    throw failure{
+        "the active node runs a release before 0.5.0, which has no API CA: upgrade all members, then run "
+        "holdfast ha upgrade --finish"};
+  if (http_status::is_error(response.status))
+    throw failure{error_text(response)};
+  c.server().expect_new_members();
+  const auto peers = c.server().members();
+  for (const auto& peer : peers.GetArray()) {
+    try {
+      if (issues && peers.Size() > 1)
+        (void)settled_certificates(*session_with(c, peer, std::chrono::seconds(5)), true);
+    } catch (const failure& error) {
+      c.warnings()(name_of_member(peer) +
+                   " is not confirmed, and switches once it is running this release and has "
+                   "caught up: " +
+                   error.what());
+    }
+  }
+  return json::decode<net::public_certificates>(response.body).value_or(net::public_certificates{});
+}
+
 /// Prints all or nothing, because a client with a partial file would fail only after a failover.
 void export_certificates(context& c, bool with_members) {
-  const auto own = fetch_certificates(c.server());
-  std::vector<std::string> out{certificate_from(c.server(), own.cluster.empty() ? own.node : own.cluster)};
+  const auto own = settled_certificates(c.server());
+  std::vector<std::string> out;
+  const auto add = [&](const std::string& pem) {
+    if (!pem.empty() && std::ranges::count(out, pem) == 0)
+      out.push_back(pem);
+  };
+  const auto is_covered = [&own](const std::string& pem) {
+    return !own.ca.empty() && net::names_issuer(pem, own.ca);
+  };
+  const auto add_node = [&](const net::public_certificates& shown) {
+    const auto pem = certificate_from(c.server(), shown.node);
+    if (!is_covered(pem))
+      add(pem);
+    else if (with_members)
+      add(net::leaf_of(pem));
+    if (own.cluster.empty() && !is_covered(pem)) // it keeps the file valid when the node enters a cluster
+      add(shown.node_ca);
+  };
+  if (const auto front = certificate_from(c.server(), own.cluster.empty() ? own.node : own.cluster);
+      !is_covered(front))
+    add(front);
+  add(own.ca);
+  add(own.kept);
+  if (own.cluster.empty())
+    add_node(own);
   // Each node of a pair presents its own certificate at the virtual IP.
   const auto peers = own.cluster.empty() || with_members ? c.server().members() : document();
   if (peers.IsArray()) {
     for (const auto& peer : peers.GetArray()) {
-      auto pem = certificate_from(c.server(), own.node);
-      if (text(peer, "ApiFingerprint") != net::pem_fingerprint(pem) && peers.Size() > 1) {
-        const auto other = session_with(c, peer, std::chrono::seconds(10));
-        pem = certificate_from(*other, fetch_certificates(*other).node);
-      }
-      if (std::ranges::count(out, pem) == 0)
-        out.push_back(std::move(pem));
+      const bool other = text(peer, "ApiFingerprint") != net::pem_fingerprint(own.node) && peers.Size() > 1;
+      add_node(other ? settled_certificates(*session_with(c, peer, std::chrono::seconds(10))) : own);
     }
   }
   if (own.cluster.empty() && (!peers.IsArray() || peers.Size() <= 1) && is_paired(c.server()))
@@ -95,8 +165,17 @@ document change_certificate_names(session& server, const std::vector<std::string
   return parse_json(response.body, "the response");
 }
 
+void follow_rotation(context& c, const value& rotated) {
+  if (const auto ca = text(rotated, "CAFingerprint"); !ca.empty() && !c.config.insecure) {
+    c.server().expect_new_members(); // which also unpins the revoked CA
+    c.server().believe(ca);
+  }
+  for_each_in(rotated, "Warnings", [&c](const value& line) { c.warnings()(std::string(json::text(line))); });
+}
+
 std::string cluster_fingerprint(session& server) {
-  const auto pem = fetch_certificates(server).cluster;
+  const auto shown = fetch_certificates(server);
+  const auto& pem = shown.cluster.empty() ? shown.node : shown.cluster;
   return pem.empty() ? std::string() : net::pem_fingerprint(pem);
 }
 
@@ -119,9 +198,26 @@ void add_generated_certificate_commands(CLI::App& certs, context& c) {
     const auto result = change_certificate_names(c.server(), *add, *remove);
     c.server().expect_new_members();
     c.server().believe(text(result, "Fingerprint"));
-    c.config.person.tell(
-        "clients that trust the previous certificate need: holdfast system certs export [--members]");
+    if (fetch_certificates(c.server()).ca_state != "issuing")
+      c.config.person.tell(
+          "clients that trust the previous certificate need: holdfast system certs export [--members]");
     c.print(result);
+  });
+
+  auto* ca = certs.add_subcommand("ca", "show the API CA, or switch an upgraded cluster or a node to it");
+  auto* use = ca->add_flag("--use")->description(
+      "issue all generated certificates from it; older exports stop working");
+  auto* prepare = ca->add_flag("--prepare")
+                      ->description("only create it, so that certs export includes it")
+                      ->excludes(use);
+  ca->callback([use, prepare, &c] {
+    const bool changes = use->count() + prepare->count() > 0;
+    const auto shown = changes ? change_api_ca(c, use->count() > 0) : settled_certificates(c.server());
+    const auto out = msg::json_object()
+                         .text("State", shown.ca_state.empty() ? "none" : shown.ca_state)
+                         .text("Fingerprint", shown.ca.empty() ? "" : net::pem_fingerprint(shown.ca))
+                         .take();
+    c.print(parse_json(out, "the response"));
   });
 }
 

@@ -74,8 +74,10 @@ void learn_members(known_node& node, const std::string& endpoint, const std::str
       if (print.size() != sha256_digits)
         continue;
       fingerprints.insert(print);
-      if (const auto shared = text(peer, "ClusterFingerprint"); shared.size() == sha256_digits)
-        fingerprints.insert(shared);
+      for (const char* name : {"ClusterFingerprint", "CAFingerprint"}) {
+        if (const auto shared = text(peer, name); shared.size() == sha256_digits)
+          fingerprints.insert(shared);
+      }
       if (!url.empty() && place_of(url) != place_of(endpoint))
         members.push_back(url);
     }

@@ -322,8 +322,10 @@ reply session::reach_once(const request& what, const sender& send) {
           // An authority that the user gave is final, and so is the key behind a fingerprint. Otherwise the known
           // members may vouch for the new certificate.
           if (!settings_.ca_file.empty() ||
-              !(accept_renewal(shown) || (settings_.fingerprints.empty() && vouched_for(shown))))
+              !(accept_renewal(home_, shown) || (settings_.fingerprints.empty() && vouched_for(shown))))
             throw failure{lost.what()};
+          again = true;
+        } else if (refused_ && accept_renewal(address, shown_)) {
           again = true;
         } else if (lost.sent && !repeatable) {
           throw failure{"no response from " + address + ": " + lost.what() +

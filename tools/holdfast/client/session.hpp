@@ -126,7 +126,8 @@ private:
   void ask_members(const std::string& shown);
   void learn(const std::string& shown, const value& peers);
   [[nodiscard]] bool vouched_for(const std::string& shown);
-  [[nodiscard]] bool accept_renewal(const std::string& shown);
+  [[nodiscard]] bool accept_renewal(const std::string& address, std::string shown);
+  reply ask_witness(const std::string& witness, const request& what);
 
   settings settings_;
   std::shared_ptr<transport> how_;

@@ -130,6 +130,18 @@ void session::learn(const std::string& shown, const value& peers) {
   }
 }
 
+/// A new API CA changes the certificates of all witnesses at once.
+reply session::ask_witness(const std::string& witness, const request& what) {
+  refused_ = false;
+  try {
+    return how_->perform(witness, what);
+  } catch (const no_answer&) {
+    if (!refused_ || !accept_renewal(witness, shown_))
+      throw;
+  }
+  return how_->perform(witness, what);
+}
+
 /// A certificate that is new here may be that of the cluster which the server joined since, or of a new member.
 /// Who is known tells: the server itself, which still has its own certificate, and the members.
 bool session::vouched_for(const std::string& shown) {
@@ -142,7 +154,7 @@ bool session::vouched_for(const std::string& shown) {
     ask.own_certificate = true;
     decorate(ask);
     try {
-      reply peers = how_->perform(witness, ask);
+      reply peers = ask_witness(witness, ask);
       const bool refused =
           peers.status == http_status::unauthorized || peers.status == http_status::forbidden;
       if (refused && !token_.empty() &&
@@ -163,28 +175,36 @@ bool session::vouched_for(const std::string& shown) {
   return false;
 }
 
-/// A node keeps its key when it renews its generated certificate. The response comes from an unverified server, and is only
-/// evidence: if a pinned certificate has the key of `shown`, then only the holder of the pinned key can present `shown`.
-bool session::accept_renewal(const std::string& shown) {
-  const bool given = !settings_.fingerprints.empty();
-  const auto told = json::decode<net::public_certificates>(how_->get_unverified(home_, "system/cert/public"));
-  try {
-    if (!told || net::pem_fingerprint(told->node) != shown)
+/// The response comes from an unverified server, and is only evidence. If a pinned certificate has the key of `shown`, then
+/// only the holder of the pinned key can present `shown`. If a pinned CA has signed it, the server belongs to that cluster.
+bool session::accept_renewal(const std::string& address, std::string shown) {
+  const bool given = address == home_ && !settings_.fingerprints.empty();
+  const auto told = json::decode<net::public_certificates>(how_->get_unverified(address, "system/cert/public"));
+  const auto is_pinned = [&](const std::string& pem) {
+    const auto pin = net::pem_fingerprint(pem);
+    return given ? settings_.fingerprints.contains(pin) : known_.believes(pin);
+  };
+  const auto proves = [&](const std::string& leaf, const std::vector<std::string>& earlier) {
+    if (leaf.empty() || net::pem_fingerprint(leaf) != shown || is_pinned(leaf))
       return false;
-    const auto proves = [&](const std::string& earlier) {
-      const auto pinned = net::pem_fingerprint(earlier);
-      return pinned != shown && (given ? settings_.fingerprints.contains(pinned) : known_.believes(pinned)) &&
-             net::have_same_key(earlier, told->node);
-    };
-    if (!std::ranges::any_of(told->generated, proves))
+    const auto has_key = [&](const std::string& one) { return is_pinned(one) && net::have_same_key(one, leaf); };
+    return std::ranges::any_of(earlier, has_key) ||
+           (!told->ca.empty() && is_pinned(told->ca) &&
+            net::read_certificate(leaf).signed_by(net::read_certificate(told->ca)));
+  };
+  try {
+    if (!told || !(proves(told->node, told->generated) || proves(told->cluster, told->cluster_generated)))
       return false;
   } catch (const net::identity_error&) {
     return false;
   }
   if (given)
     settings_.fingerprints.insert(shown);
+  if (address == home_)
+    known_.own = shown;
+  else
+    known_.fingerprints.insert(shown);
   expect_new_members();
-  believe(shown);
   return true;
 }
 

@@ -2,6 +2,7 @@
 // (contract §8.3).
 // Requirements: ENR-01, ENR-15.
 #include "store/entry_kinds.hpp"
+#include "tools/holdfast/certificates/certificate_commands.hpp"
 #include "tools/holdfast/client/json_access.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
@@ -254,7 +255,7 @@ document users_to_warn(context& c) {
 /// It also keeps the secret that signs them.
 void end_all_tokens(context& c, const std::string& order = R"({"Tokens":true})") {
   try {
-    (void)c.server().send("POST", "system/consensus/rotate", order);
+    follow_rotation(c, c.server().send("POST", "system/consensus/rotate", order));
   } catch (const failure& error) {
     throw failure{
         std::string("the member is removed, but the API tokens that it may know are still valid: ") +
@@ -280,7 +281,7 @@ void add_remove(CLI::App& ha, context& c) {
       "remove", "remove a member by ConsensusID or ConsensusAddr, or a standby by ConsensusID");
   verb->add_option("member", w->url, "as `ha peers` shows it")->required();
   verb->add_flag("--hostile", *hostile,
-                 "the member is compromised: also revoke all API tokens and list the passwords to change");
+                 "the member is compromised: also revoke all API tokens, replace the API CA and list the passwords to change");
   verb->callback([w, hostile, &c] {
     const document users = *hostile ? users_to_warn(c) : document{};
     const document peers = c.server().members();

@@ -4,6 +4,7 @@
 
 #include "crypto/trust_roots.hpp"
 #include "store/ha_state.hpp"
+#include "tools/holdfast/certificates/certificate_commands.hpp"
 #include "util/json_text.hpp"
 
 #include <iostream>
@@ -21,7 +22,7 @@ struct rotate_words {
 void rotate(context& c, const rotate_words& words) {
   if (words.tokens && !words.yes) {
     std::cerr << "This revokes every user and machine token; passwords do not change. A cluster also gets a new\n"
-                 "certificate, which clients must be given (holdfast system certs export). Type yes to continue: ";
+                 "API CA and certificate, which clients must be given (holdfast system certs export). Type yes to continue: ";
     std::string typed;
     std::getline(std::cin, typed);
     if (typed != "yes")
@@ -29,6 +30,7 @@ void rotate(context& c, const rotate_words& words) {
   }
   const auto order = msg::json_object().flag("Now", words.now).flag("Tokens", words.tokens).take();
   const document answer = c.server().send("POST", "system/consensus/rotate", order);
+  follow_rotation(c, answer);
   c.print(answer);
   if (const auto done = answer.FindMember("Done"); done == answer.MemberEnd() || !done->value.IsTrue())
     throw failure{"the rotation is still in progress: members listed as Behind do not have the new root yet. "
@@ -60,7 +62,7 @@ void add_trust_commands(CLI::App& ha, context& c) {
       "rotate", "rotate the trust root (CA) now; earlier roots stay trusted until they expire");
   rotation->add_flag("--now", words->now, "revoke earlier roots immediately, as after a compromise");
   rotation->add_flag("--tokens", words->tokens,
-                     "revoke all API tokens, including those of users and machines");
+                     "revoke all API tokens, including those of users and machines, and replace the API CA");
   rotation->add_flag("--yes", words->yes, "do not ask for confirmation");
   rotation->callback([words, &c] { rotate(c, *words); });
 

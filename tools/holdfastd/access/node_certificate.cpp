@@ -1,6 +1,7 @@
 #include "tools/holdfastd/access/node_certificate.hpp"
 
 #include "net/http/http_client.hpp"
+#include "net/tls/api_ca.hpp"
 #include "net/tls/signature.hpp"
 #include "nodefiles/state_file.hpp"
 #include "store/enrolment_state.hpp"
@@ -15,17 +16,27 @@ namespace holdfast::daemon {
 namespace {
 
 constexpr const char* generated_list_file = "generated-certificates.json";
-constexpr std::size_t max_generated_listed = 16;
+constexpr const char* node_ca_file = "node-ca.crt";
+constexpr const char* separate_cert_file = "/node.crt";
+constexpr const char* separate_key_file = "/node.key";
+
+bool is_missing(const std::string& path) {
+  std::error_code error;
+  return !std::filesystem::exists(path, error) && !error;
+}
+
+void require_done(const cluster::io_error& error) {
+  if (!error.empty())
+    throw net::tls_error(error);
+}
 
 std::string generated_list_path(const settings& options) {
   return options.base_root + "/" + generated_list_file;
 }
 
 void save_generated_certificates(const settings& options, const std::vector<std::string>& list) {
-  const auto error = cluster::write_atomically(cluster::real_files(), options.base_root, generated_list_file,
-                                               json::encode(list));
-  if (!error.empty())
-    throw net::tls_error(error);
+  require_done(cluster::write_atomically(cluster::real_files(), options.base_root, generated_list_file,
+                                         json::encode(list)));
 }
 
 net::certificate_names with_names_of_host(std::vector<std::string> names) {
@@ -53,21 +64,27 @@ std::vector<std::string> names_of_node(const settings& options, const msg::ha_st
 }
 
 net::pem_pair load_node_certificate(const settings& options, const std::vector<std::string>& names) {
-  const auto missing = [](const std::string& path) {
-    std::error_code error;
-    return !std::filesystem::exists(path, error) && !error;
-  };
-  if (missing(options.tls_cert_path())) {
-    if (const auto error = cluster::remove_state_file(cluster::real_files(), generated_list_path(options));
-        !error.empty())
-      throw net::tls_error(error);
-    if (missing(options.tls_key_path()))
+  const auto separate = options.base_root + separate_cert_file;
+  const auto separate_key = options.base_root + separate_key_file;
+  const bool generates = is_missing(options.tls_cert_path());
+  if (generates) {
+    require_done(cluster::remove_state_file(cluster::real_files(), generated_list_path(options)));
+    if (is_missing(options.tls_key_path()))
       net::write_api_certificate(options.tls_cert_path(), options.tls_key_path(),
                                  net::make_self_signed(with_names_of_host(names)));
   }
   auto pair = net::load_or_make_api_certificate(options.tls_cert_path(), options.tls_key_path());
+  if (generates)
+    require_done(cluster::write_atomically(cluster::real_files(), options.base_root, node_ca_file,
+                                           net::make_node_ca(pair.key)));
+  if (!is_missing(separate) && net::is_marked_as_cluster_certificate(pair)) {
+    pair = net::load_or_make_api_certificate(separate, separate_key);
+  } else if (!is_missing(separate)) {
+    for (const auto& path : {separate, separate_key})
+      require_done(cluster::remove_state_file(cluster::real_files(), path));
+  }
   // Releases up to 0.3.0 kept no list, so their certificate is recognized by its form, once.
-  if (missing(generated_list_path(options)))
+  if (is_missing(generated_list_path(options)))
     save_generated_certificates(options, net::is_operator_certificate(pair.cert) ? std::vector<std::string>()
                                                                                  : std::vector{pair.cert});
   return pair;
@@ -80,23 +97,51 @@ std::vector<std::string> load_generated_certificates(const settings& options) {
   return json::decode<std::vector<std::string>>(text.value_or("")).value_or(std::vector<std::string>());
 }
 
+std::string load_node_ca(const settings& options, const net::pem_pair& served) {
+  cluster::io_error ignored;
+  const auto pem = cluster::read_state_file(cluster::real_files(), options.base_root + "/" + node_ca_file,
+                                            std::size_t{1} << 16, ignored);
+  try {
+    return pem && net::have_same_key(*pem, served.cert) ? net::leaf_of(*pem) : std::string();
+  } catch (const net::identity_error&) {
+    return {};
+  }
+}
+
+net::pem_pair make_separate_certificate(const settings& options, const std::vector<std::string>& names,
+                                        const net::pem_pair& ca) {
+  auto pair = net::issue_certificate(ca, with_names_of_host(names));
+  save_generated_certificates(options, {pair.cert});
+  net::write_api_certificate(options.base_root + separate_cert_file, options.base_root + separate_key_file,
+                             pair);
+  return pair;
+}
+
 std::optional<net::pem_pair> renew_node_certificate(const settings& options, const net::pem_pair& served,
-                                                    const std::vector<std::string>& names) {
+                                                    const std::vector<std::string>& names,
+                                                    const net::pem_pair& ca) {
   const auto before = load_generated_certificates(options);
   if (std::ranges::count(before, served.cert) == 0)
     return std::nullopt;
-  net::pem_pair next(net::sign_again(served, with_names_of_host(names)), served.key);
+  // The node's CA has vouched for the revoked API CA, so clients must stop relying on it too.
+  if (!ca.cert.empty() && net::names_api_ca(served.cert) && !net::names_issuer(served.cert, ca.cert))
+    require_done(cluster::remove_state_file(cluster::real_files(), options.base_root + "/" + node_ca_file));
+  const auto all_names = with_names_of_host(names);
+  net::pem_pair next(
+      ca.cert.empty() ? net::sign_again(served, all_names)
+                      : net::issue_certificate(ca, all_names, served.key, load_node_ca(options, served)).cert,
+      served.key);
   if (!net::covers(net::read_certificate(next.cert).info(),
                    net::names_among(names))) // it would be renewed forever
     throw net::tls_error("a new certificate does not hold all names of this node");
   // The list is written first: after a crash, the file's certificate must be in it. Entries after `served` were never used.
   auto list = before;
   list.erase(std::ranges::find(list, served.cert) + 1, list.end());
-  if (list.size() >= max_generated_listed)
-    list.erase(list.begin() + 1); // the first one is pinned most widely
-  list.push_back(next.cert);
+  net::append_generated(list, next.cert);
   save_generated_certificates(options, list);
-  if (net::replace_certificate(options.tls_cert_path(), served.cert, next.cert))
+  const auto separate = options.base_root + separate_cert_file;
+  if (net::replace_certificate(is_missing(separate) ? options.tls_cert_path() : separate, served.cert,
+                               next.cert))
     return next;
   save_generated_certificates(options, before);
   return std::nullopt;

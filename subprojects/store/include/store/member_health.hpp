@@ -220,10 +220,16 @@ struct api_health {
   std::optional<std::uint64_t> log_bytes{};
   std::optional<std::uint64_t> log_limit_bytes{};
   std::optional<std::string> not_in_backups{};
+  std::optional<std::int64_t> certificate_starts_s{};
+  /// Of a supplied certificate that a member presents besides the cluster's.
+  std::optional<std::int64_t> node_certificate_starts_s{};
+  std::optional<std::int64_t> node_certificate_ends_s{};
   static void fields(auto& self, auto&& map) {
     map("DefaultPassword", self.default_password, "ApiCertificateEnds", self.certificate_ends_s);
     map("JobLogBytes", self.log_bytes, "JobLogLimitBytes", self.log_limit_bytes);
-    map("NotInBackups", self.not_in_backups);
+    map("NotInBackups", self.not_in_backups, "ApiCertificateStarts", self.certificate_starts_s);
+    map("NodeCertificateStarts", self.node_certificate_starts_s, "NodeCertificateEnds",
+        self.node_certificate_ends_s);
   }
 };
 
