@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <set>
 
 namespace holdfast::findings {
@@ -105,13 +106,33 @@ private:
           ends < now_s_ ? "its node certificate has expired"
                         : "its node certificate expires soon and was not renewed",
           "renewal is automatic while the daemon runs: check its clock, then restart the daemon");
-    const auto api_ends = seconds_of(member.health.api ? member.health.api->certificate_ends_s : 0);
-    if (api_ends != 0 && api_ends < now_s_ + 30 * day_s)
-      add("certificate-ends", api_ends < now_s_ ? severity::error : severity::warning, member.id,
-          api_ends < now_s_
-              ? "its API certificate has expired"
-              : fmt::format("its API certificate expires in {} days", (api_ends - now_s_) / day_s),
-          "install another one: holdfast system certs set CERTFILE KEYFILE");
+    const auto api = member.health.api.value_or(msg::api_health{});
+    look_at_expiry(member, "its API certificate", api.certificate_starts_s, api.certificate_ends_s,
+                   "install another one: holdfast system certs set CERTFILE KEYFILE");
+    look_at_expiry(
+        member, "the certificate at its own address", api.node_certificate_starts_s,
+        api.node_certificate_ends_s.value_or(0),
+        "replace its server.crt and server.key, or the files of --tls-cert and --tls-key, and reload "
+        "the daemon");
+  }
+
+  /// Sites usually renew after two thirds of the lifetime, so a working renewal never gets this far.
+  void look_at_expiry(const examined_member& member, std::string_view which,
+                      std::optional<std::int64_t> starts_s, std::int64_t ends_s, std::string remedy) {
+    const auto starts = seconds_of(starts_s.value_or(0)); // members up to 0.4.0 do not report it
+    const auto ends = seconds_of(ends_s);
+    const auto notice = ends > starts ? std::min(30 * day_s, (ends - starts) / 4) : 0;
+    if (ends == 0 || ends >= now_s_ + notice)
+      return;
+    if (ends < now_s_)
+      return add("certificate-ends", severity::error, member.id, fmt::format("{} has expired", which),
+                 std::move(remedy));
+    const auto left = ends - now_s_;
+    const bool in_days = left >= 2 * day_s;
+    add("certificate-ends", severity::warning, member.id,
+        fmt::format("{} expires in {} {}", which, left / (in_days ? day_s : hour_s),
+                    in_days ? "days" : "hours"),
+        std::move(remedy));
   }
 
   /// Several members may have refused the same one.

@@ -238,7 +238,9 @@ def test_one_node(place, operator):
     """It is in no cluster, and still takes the commands that name it. The name of its base root is no UTF-8."""
     node = place.node(os.fsdecode(b"caf\xe9")).start()
     name = name_of(node)
-    short_lived = operator.shell(node, "holdfast system certs set {CERTFILE} {KEYFILE}".format(**certificate(place.path, 5)))
+    files = certificate(place.path, 5)
+    openssl("x509", "-in", str(files["CERTFILE"]), "-key", str(files["KEYFILE"]), "-days", "-1", "-out", str(place.path / "expired.crt"))
+    short_lived = operator.shell(node, f"holdfast system certs set --force {place.path}/expired.crt {files['KEYFILE']}")
     expect(short_lived.returncode == 0, short_lived)
     for actor in ("rotation", "cluster"):  # the second is who tells how the member is
         node.client().call("POST", f"system/actors/{actor}/suspend")

@@ -194,6 +194,12 @@ TEST_CASE("REM-07 doctor: certificates near their end, and names that are used w
                     "node certificate expires soon") == "warning");
   CHECK(severity_of(cluster(R"({"ApiCertificateEnds":1800864000})"),
                     "its API certificate expires in 10 days") == "warning");
+  CHECK(severity_of(cluster(R"({"ApiCertificateStarts":1799654400,"ApiCertificateEnds":1800172800})"),
+                    "its API certificate") == "none"); // two of six days are left
+  CHECK(severity_of(cluster(R"({"ApiCertificateStarts":1799568000,"ApiCertificateEnds":1800086400})"),
+                    "its API certificate expires in 24 hours") == "warning");
+  CHECK(severity_of(cluster(R"({"NodeCertificateStarts":1799000000,"NodeCertificateEnds":1799999999})"),
+                    "the certificate at its own address has expired") == "error");
   CHECK(severity_of(cluster(R"({"KeyUnknown":true})"), "not match the registered key") == "error");
   const std::string forged = R"({"Refused":[{"ConsensusID":"b","Why":"another key","AgoMs":5}]})";
   const auto found = examine(cluster(forged, forged), now_s); // two members refused it
