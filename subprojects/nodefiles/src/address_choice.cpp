@@ -60,7 +60,8 @@ msg::result<std::string> choose_interface(const host_facts& host, const msg::vir
     return *found.begin();
   if (found.empty())
     return msg::failure(host.hostname + " has no other address in the subnet of " + vip.cidr +
-                        ": give it one, or choose a free address in one of its subnets");
+                        ": give it one, or choose a free address in one of its subnets. A routed address "
+                        "needs --interface-script");
   return msg::failure(fmt::format("{} has several interfaces in the subnet of {} ({}): choose one with "
                                   "--interface, or with ADDRESS@INTERFACE for a further virtual IP",
                                   host.hostname, vip.cidr, fmt::join(found, ", ")));
@@ -75,6 +76,32 @@ msg::result<void> set_member_address(msg::ha_state& state, const net::ip_endpoin
   state.consensus_addr = to_string(*shown);
   state.bind_addr = *shown == local ? "" : to_string(local);
   return {};
+}
+
+bool follow_own_name(msg::ha_state& state, const host_facts& host, const std::vector<std::string>& resolved) {
+  const std::string bound(net::without_port(state.bind_addr));
+  if (bound.empty() || host.has_address(bound))
+    return false;
+  auto found = std::ranges::find_if(resolved, [&](const std::string& ip) {
+    return host.has_address(ip) && !net::is_loopback(ip) && net::same_family(ip, bound);
+  });
+  std::string next = found != resolved.end() ? *found : "";
+  // Debian's /etc/hosts hides the host's own record behind 127.0.1.1. Only an address in the old subnet is a safe guess,
+  // because the interface of that subnet may merely be late.
+  if (next.empty() && !resolved.empty() && std::ranges::all_of(resolved, net::is_loopback)) {
+    const auto chosen = choose_address(host, "", bound, msg::all_virt_addrs(state));
+    for (const auto& link : host.links) {
+      for (const auto& address : link.addresses) {
+        if (chosen && net::without_prefix(address) == *chosen && net::same_network(address, bound + "/0"))
+          next = *chosen;
+      }
+    }
+  }
+  if (next.empty())
+    return false;
+  state.option_overrides.push_back(bound + "=" + next);
+  state.bind_addr = net::map_address({state.option_overrides.back()}, state.bind_addr);
+  return true;
 }
 
 std::string advertised_api_url(const msg::ha_state& state, const std::string& static_ip,

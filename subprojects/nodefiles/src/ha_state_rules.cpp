@@ -18,8 +18,10 @@ msg::ha_state state_from_settings(const ha_options& from, std::string& refusal,
   out.observer = from.ha_observer;
   out.consensus_addr = from.ha_consensus_addr;
   if (!from.ha_address.empty()) {
-    if (from.ha_load_balanced && !net::is_ip(from.ha_address))
-      refusal = "--ha-address: behind a load balancer it is a bare IP address, not '" + from.ha_address + "'";
+    const bool pair = from.ha_enabled && from.ha_consensus_addr.empty();
+    if (from.ha_load_balanced && !net::is_ip(from.ha_address) && (pair || !net::dns_name(from.ha_address)))
+      refusal = "--ha-address: behind a load balancer it is a bare IP address, not '" + from.ha_address +
+                "'; a cluster also takes a DNS name";
     else if (!from.ha_load_balanced && !net::parse_cidr(from.ha_address))
       refusal =
           "--ha-address: without a load balancer it is an address with its prefix (10.0.0.9/24), not '" +

@@ -1,6 +1,7 @@
 #include "nodefiles/renumbering.hpp"
 
 #include "nodefiles/ha_state_store.hpp"
+#include "nodefiles/vip_interface.hpp"
 #include "store/enrolment_state.hpp"
 
 #include <algorithm>
@@ -52,7 +53,9 @@ std::string check_renumbered_vips(msg::ha_state state, const renumber_request& r
       continue;
     if (net::same_address(before, first))
       vip.interface = first_interface;
-    const auto link = choose_interface(host, vip, net::without_port(state.local_addr()));
+    const auto link = interface_for(host, vip, state);
+    if (link && !state.virt_interface_script.empty() && host.has_link(*link))
+      continue; // the script may route the address
     const auto fits = [&vip](const std::string& own) {
       return net::without_prefix(own) != vip.ip() && net::share_subnet(vip.cidr, own);
     };
@@ -70,8 +73,12 @@ msg::result<msg::ha_state> plan_renumbering(msg::ha_state state, const renumber_
   const auto& rules = request.rules;
   if (!msg::enrolled(state))
     return msg::failure(host.hostname + " is not a member of a cluster: change its options and restart it");
-  if (rules.empty() && request.advertise.empty() && request.interface.empty())
-    return msg::failure("give at least one rule OLD=NEW, --advertise or --interface");
+  if (rules.empty() && request.advertise.empty() && request.interface.empty() && !request.script)
+    return msg::failure("give at least one rule OLD=NEW, --advertise, --interface or --interface-script");
+  if (request.script && !request.script->empty() &&
+      (state.load_balanced || !request.script->starts_with('/')))
+    return msg::failure(
+        "--interface-script takes the full path of a program, in a cluster with a virtual IP");
   if (state.load_balanced && !request.interface.empty())
     return msg::failure("--interface has no meaning behind a load balancer: omit it");
   if (auto defect = net::check_address_rules(rules); !defect.empty())
@@ -102,6 +109,7 @@ msg::result<msg::ha_state> plan_renumbering(msg::ha_state state, const renumber_
     return msg::failure(defect);
   if (!request.interface.empty())
     state.virt_interface = request.interface;
+  state.virt_interface_script = request.script.value_or(state.virt_interface_script);
   if (auto defect = check_renumbered_vips(state, request, host); !defect.empty())
     return msg::failure(defect);
   state.api_url = net::map_address(rules, state.api_url);

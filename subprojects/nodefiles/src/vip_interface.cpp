@@ -21,7 +21,28 @@ msg::result<std::string> interface_of_first(const host_facts& host, const msg::h
   const auto in_subnet = [&address](const std::string& own) { return net::share_subnet(address, own); };
   if (std::ranges::any_of(host.addresses_on(named), in_subnet))
     return named;
-  return choose_interface(host, {address, ""}, net::without_port(state.local_addr()));
+  auto member = state;
+  member.virt_interface = named;
+  return interface_for(host, {address, ""}, member);
+}
+
+msg::result<std::string> interface_for(const host_facts& host, const msg::virtual_ip& vip,
+                                       const msg::ha_state& member) {
+  const auto own_ip = net::without_port(member.local_addr());
+  auto chosen = choose_interface(host, vip, own_ip);
+  if (chosen || member.virt_interface_script.empty())
+    return chosen;
+  std::string fallback = member.virt_interface;
+  for (const auto& link : host.links) {
+    for (const auto& address : link.addresses) {
+      const auto ip = net::without_prefix(address);
+      if (!net::same_ip(ip, vip.ip()) && net::share_subnet(vip.cidr, address))
+        return chosen; // several interfaces fit
+      if (fallback.empty() && net::same_ip(ip, own_ip))
+        fallback = link.name;
+    }
+  }
+  return fallback.empty() ? chosen : fallback;
 }
 
 } // namespace holdfast::cluster

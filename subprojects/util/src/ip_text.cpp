@@ -223,6 +223,11 @@ std::optional<ip_endpoint> parse_host_port(std::string_view text, std::uint16_t 
   return complete ? complete : parse_host_port(std::string(text) + ":" + std::to_string(port));
 }
 
+std::optional<std::string> dns_name(std::string_view text) {
+  const auto parsed = parse_host_port(std::string(text) + ":1");
+  return parsed && !is_ip(parsed->address) ? std::optional(parsed->address) : std::nullopt;
+}
+
 bool same_family(std::string_view left_ip, std::string_view right_ip) {
   const auto left = parse_ip(left_ip);
   const auto right = parse_ip(right_ip);

@@ -19,6 +19,8 @@ namespace holdfast::cluster {
 /// Sets consensus_addr and bind_addr. `advertise` is HOST[:PORT], or empty for `local`.
 msg::result<void> set_member_address(msg::ha_state& state, const net::ip_endpoint& local,
                                      const std::string& advertise);
+/// Moves a member whose address is gone to the one that its DNS name has now, which is among `resolved`. False: no change.
+bool follow_own_name(msg::ha_state& state, const host_facts& host, const std::vector<std::string>& resolved);
 /// Empty if neither the state nor --static-ip gives an address. `static_ip` is the option as given.
 [[nodiscard]] std::string advertised_api_url(const msg::ha_state& state, const std::string& static_ip,
                                              std::uint16_t api_port);

@@ -9,8 +9,9 @@ namespace holdfast::cluster {
 
 struct renumber_request {
   net::address_rules rules{};
-  std::string advertise{};  ///< empty: unchanged
-  std::string interface {}; ///< of VirtAddr; empty: unchanged
+  std::string advertise{};             ///< empty: unchanged
+  std::string interface {};            ///< of VirtAddr; empty: unchanged
+  std::optional<std::string> script{}; ///< VirtInterfaceScript; nothing: unchanged
 };
 
 /// The member's next state. Its `renumbering` is set if the rules also cover `others` or a virtual IP. Repeating a request is safe.

@@ -3,6 +3,7 @@
 
 #include "nodefiles/host_facts.hpp"
 #include "store/ha_state.hpp"
+#include "store/virtual_ip.hpp"
 #include "util/result.hpp"
 
 namespace holdfast::cluster {
@@ -14,5 +15,9 @@ namespace holdfast::cluster {
 /// else as choose_interface() decides.
 [[nodiscard]] msg::result<std::string> interface_of_first(const host_facts& host, const msg::ha_state& state,
                                                           const std::string& address);
+/// As choose_interface(). A script may also route an address outside all subnets. It then gets the member's VirtInterface, or
+/// else the interface of the member's own address.
+[[nodiscard]] msg::result<std::string> interface_for(const host_facts& host, const msg::virtual_ip& vip,
+                                                     const msg::ha_state& member);
 
 } // namespace holdfast::cluster

@@ -64,6 +64,8 @@ struct ip_endpoint {
 [[nodiscard]] std::optional<ip_endpoint> parse_host_port(std::string_view text);
 /// The same, with `port` if the text has none.
 [[nodiscard]] std::optional<ip_endpoint> parse_host_port(std::string_view text, std::uint16_t port);
+/// In lower case and without a final dot. Nothing for an IP address, a mistyped one, or a name with a port.
+[[nodiscard]] std::optional<std::string> dns_name(std::string_view text);
 [[nodiscard]] bool same_family(std::string_view left_ip, std::string_view right_ip);
 /// In either direction, because a virtual IP is often a /32 or /128. The guard applies the same rule.
 [[nodiscard]] bool share_subnet(std::string_view one_cidr, std::string_view other_cidr);
