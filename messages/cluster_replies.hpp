@@ -198,12 +198,13 @@ struct setup_report {
   std::vector<std::string> extra{};
   bool observer = false;
   std::optional<bool> needs_password{}; ///< other hosts cannot log in until the default password is changed
+  std::optional<std::string> script{};
   static void fields(auto& self, auto&& map) {
     map("Stage", self.stage, "Progress", self.progress, "HaID", self.ha_id, "Name", self.name, "ConsensusID",
         self.consensus_id, "ConsensusAddr", self.consensus_addr, "BindAddr", self.bind_addr, "ApiUrl",
         self.api_url, "ActiveUri", self.active_uri, "VirtAddr", self.virt_addr, "VirtInterface",
         self.virt_interface, "ExtraVirtAddrs", self.extra, "Observer", self.observer, "NeedsPassword",
-        self.needs_password);
+        self.needs_password, "VirtInterfaceScript", self.script);
   }
 };
 

@@ -88,7 +88,8 @@ struct redeem_join_token {
 struct renumber_node : cluster::renumber_request {
   static constexpr std::string_view name = "renumber";
   static void fields(auto& self, auto&& map) {
-    map("Rules", self.rules, "Advertise", self.advertise, "Interface", self.interface);
+    map("Rules", self.rules, "Advertise", self.advertise, "Interface", self.interface, "InterfaceScript",
+        self.script);
   }
 };
 

@@ -152,6 +152,8 @@ msg::cluster_answer report_setup(const known_facts& known, const cluster_config&
                         .virt_addr = state.virt_addr,
                         .virt_interface = state.virt_interface,
                         .observer = state.observer};
+  if (!state.virt_interface_script.empty())
+    out.script = state.virt_interface_script;
   for (const auto& extra : state.extra_virt_addrs) {
     auto vip = msg::virtual_ip::parse(extra);
     if (const auto link = known.vip_interfaces.find(extra); link != known.vip_interfaces.end())

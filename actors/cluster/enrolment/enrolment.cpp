@@ -11,6 +11,7 @@
 #include "crypto/trust_roots.hpp"
 #include "net/address.hpp"
 #include "nodefiles/founding.hpp"
+#include "nodefiles/vip_interface.hpp"
 #include "store/enrolment_state.hpp"
 #include "util/ip_text.hpp"
 #include "util/json_text.hpp"
@@ -122,7 +123,7 @@ awaitable<std::string> enrolment::in_use(msg::ha_state state, std::string addres
   if (address != state.virt_addr) {
     const auto here = co_await ground();
     const auto vip = msg::virtual_ip::parse(address);
-    const auto link = choose_interface(here.host, vip, net::without_port(state.local_addr()));
+    const auto link = interface_for(here.host, vip, state);
     state.virt_addr = vip.cidr;
     state.virt_interface = link ? *link : state.virt_interface;
   }

@@ -24,6 +24,7 @@ public:
   boost::asio::awaitable<std::string> owner_of(msg::ha_state state);
   /// Says who else has `address`, one of the virtual IPs of `state`; empty: nobody responds.
   boost::asio::awaitable<std::string> in_use(msg::ha_state state, std::string address);
+  boost::asio::awaitable<std::string> script_defect(std::string path);
 
 private:
   /// What the cluster says of this node; its own settings and log may be old.
@@ -38,9 +39,8 @@ private:
                                             const std::vector<msg::trust_root>& earlier) const;
   answer_t write_founding(const msg::ha_state& next, raft::cluster_id cluster_id);
   answer_t settle_founding(msg::ha_state next, raft::node_id self);
-  boost::asio::awaitable<std::string> script_defect(std::string path);
   /// Empty if this node may create a cluster with that state.
-  boost::asio::awaitable<std::string> check_founder(const msg::ha_state& next, bool force,
+  boost::asio::awaitable<std::string> check_founder(const msg::ha_state& next, const msg::enrol_node& call,
                                                     const std::string& force_option);
 
   member_links& links_;

@@ -65,6 +65,9 @@ std::string own_address(const msg::ha_state& posted, const enrolment_ground& gro
   const auto at = net::parse_https_url(url);
   if (at && net::same_ip(virt, at->address))
     return "is the address of this server itself (ApiUrl " + url + ")";
+  // A cloud's floating IP is often configured on every host, and the script only moves its route.
+  if (!posted.virt_interface_script.empty() && (posted.virt_addr.ends_with(net::same_family(virt, "::") ? "/128" : "/32")))
+    return {};
   bool here = false;
   for (const auto& text : ground.host.addresses_on(posted.virt_interface)) {
     if (net::same_ip(net::without_prefix(text), virt))
@@ -97,9 +100,10 @@ void check_virtual_address(const msg::ha_state& posted, const enrolment_ground& 
     out.push_back("VirtAddr " + posted.virt_addr + " " + why +
                   ", and VirtAddr moves between the members: choose a free address, or give this server "
                   "another static address first");
-  } else if (!fits(posted, ground.host)) {
+  } else if (posted.virt_interface_script.empty() && !fits(posted, ground.host)) {
     out.push_back("VirtAddr " + posted.virt_addr + " is not in any subnet of VirtInterface " +
-                  posted.virt_interface + ": choose the interface on the clients' network");
+                  posted.virt_interface +
+                  ": choose the interface on the clients' network, or give a script that routes the address");
   }
   if (!posted.load_balanced && !ground.vip_missing.empty())
     out.push_back("This node cannot hold VirtAddr: it lacks " + ground.vip_missing +
@@ -119,9 +123,9 @@ void check_virt_addr(const msg::ha_state& posted, texts& out) {
     return;
   }
   if (posted.load_balanced) {
-    if (!net::is_ip(posted.virt_addr))
+    if (!net::is_ip(posted.virt_addr) && net::dns_name(posted.virt_addr) != posted.virt_addr)
       out.push_back("VirtAddr '" + posted.virt_addr +
-                    "' must be a bare IP address when LoadBalanced is true");
+                    "' must be a bare IP address when LoadBalanced is true, or a DNS name in lower case");
   } else if (!net::parse_cidr(posted.virt_addr)) {
     out.push_back("VirtAddr '" + posted.virt_addr +
                   "' must be an address with its prefix, such as 10.0.0.9/24, when LoadBalanced is false");
@@ -251,7 +255,7 @@ std::vector<std::string> refuse_address(const std::string& address, const enrolm
 
 std::vector<std::string> refuse_extra_address(const std::string& address, enrolment_ground ground) {
   const auto vip = msg::virtual_ip::parse(address);
-  const auto link = choose_interface(ground.host, vip, net::without_port(ground.current.local_addr()));
+  const auto link = interface_for(ground.host, vip, ground.current);
   if (link)
     ground.current.virt_interface = *link;
   return link || ground.current.observer ? refuse_held_address(vip.cidr, ground) : texts{link.error()};

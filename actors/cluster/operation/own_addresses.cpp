@@ -2,6 +2,7 @@
 
 #include "actors/cluster/own_record.hpp"
 #include "actors/runtime/tasks.hpp"
+#include "net/resolver.hpp"
 #include "nodefiles/vip_interface.hpp"
 #include "util/error_table.hpp"
 #include "util/json_fields.hpp"
@@ -17,8 +18,8 @@ namespace {
 constexpr const char* renumber_file = "renumber.json";
 
 renumber_intent addresses_of(const msg::ha_state& state, std::string new_address = {}) {
-  return {std::move(new_address), state.consensus_addr,   state.bind_addr,  state.api_url,
-          state.virt_interface,   state.option_overrides, state.renumbering};
+  return {std::move(new_address), state.consensus_addr,   state.bind_addr,   state.api_url,
+          state.virt_interface,   state.option_overrides, state.renumbering, state.virt_interface_script};
 }
 
 } // namespace
@@ -40,6 +41,10 @@ awaitable<msg::cluster_answer> own_addresses::renumber(msg::renumber_node call) 
   auto next = plan_renumbering(before, call, known_.seeds, here.host);
   if (!next)
     co_return refused(outcome::invalid, next.error());
+  const auto script = call.script.value_or("");
+  const auto defect = co_await enrols_.script_defect(script);
+  if (!defect.empty())
+    co_return refused(outcome::invalid, "The script " + script + " " + defect);
   next->api_url = advertised_api_url(*next, config_.static_ip, config_.api_port);
   const bool site = !next->renumbering.empty(); // its rules in ha-state.json are its intent
   const auto old = addresses_of(before, next->consensus_addr);
@@ -132,6 +137,7 @@ awaitable<std::string> own_addresses::apply(const renumber_intent& addresses) {
   next.virt_interface = addresses.virt_interface;
   next.option_overrides = addresses.option_overrides;
   next.renumbering = addresses.renumbering;
+  next.virt_interface_script = addresses.script.value_or(next.virt_interface_script);
   auto error = config_.listen_for(next);
   if (error.empty())
     error = co_await files_.keep_state(next);
@@ -146,6 +152,7 @@ bool own_addresses::is_recorded() const {
   const auto* record = known_.records().by_raft_id(known_.own_raft_id());
   return record != nullptr && record->api_url == state.api_url &&
          record->virt_interface == state.virt_interface &&
+         record->virt_interface_script == state.virt_interface_script &&
          std::ranges::any_of(known_.members().members, [&](const msg::member_info& one) {
            return one.id == known_.members().self && net::same_address(one.address, state.consensus_addr);
          });
@@ -218,10 +225,49 @@ awaitable<void> own_addresses::find_interfaces() {
     // While none fits, the last one stays, and the guard reports that it cannot hold the address there.
     auto& link =
         known_.vip_interfaces.try_emplace(address, link_of_label(state->virt_interface)).first->second;
-    if (const auto found = choose_interface(here.host, msg::virtual_ip::parse(address),
-                                            net::without_port(state->local_addr())))
+    if (const auto found = interface_for(here.host, msg::virtual_ip::parse(address), *state))
       link = *found;
   }
+}
+
+awaitable<void> own_addresses::follow_name() {
+  const auto state = known_.state;
+  if (!state->consensus_enabled || state->bind_addr.empty() || !known_.commands.is_idle())
+    co_return;
+  const auto now = co_await host();
+  if (now.has_address(net::without_port(state->bind_addr)))
+    co_return;
+  const auto resolved = co_await net::resolve_host(std::string(net::without_port(state->consensus_addr)), "");
+  const auto turn = co_await known_.commands.wait_for_turn(command_kind::settings, "changing an address", 0s);
+  auto next = *state;
+  if (!turn || known_.state != state || known_.join || !follow_own_name(next, now, resolved))
+    co_return;
+  const auto wanted = addresses_of(next);
+  const auto error = co_await apply(wanted);
+  msg::log_line("address_not_followed").track(error);
+  if (error.empty())
+    msg::log_line("address_followed")
+        .with("from", state->bind_addr)
+        .with("to", next.bind_addr)
+        .journal("This member's name " + next.consensus_addr + " now has the address " + next.bind_addr + ".")
+        .info();
+}
+
+awaitable<void> own_addresses::check_script() {
+  const auto state = known_.state;
+  std::string trouble;
+  if (!state->observer && !state->virt_interface_script.empty() && state->enabled) {
+    const auto defect = co_await enrols_.script_defect(state->virt_interface_script);
+    // A guard that is down has a finding of its own.
+    if (!defect.empty() && !defect.starts_with("cannot be checked"))
+      trouble = "its address script " + state->virt_interface_script + " " + defect;
+  } else if (!state->observer && state->consensus_enabled) {
+    for (const auto& [id, member] : known_.records().members) {
+      if (id != state->consensus_id && !member.observer && !member.virt_interface_script.empty())
+        trouble = "it has no address script, but " + member.name + " uses " + member.virt_interface_script;
+    }
+  }
+  msg::log_line("address_script_missing").track(trouble);
 }
 
 awaitable<void> own_addresses::follow(msg::view_ptr view, const msg::consensus_status& status) {
@@ -229,6 +275,11 @@ awaitable<void> own_addresses::follow(msg::view_ptr view, const msg::consensus_s
     const auto turn =
         co_await known_.commands.wait_for_turn(command_kind::settings, "changing an address", 0s);
     co_await resolve_intent();
+  }
+  if (runtime::clock::now() >= next_host_check_) {
+    next_host_check_ = runtime::clock::now() + 2s;
+    co_await follow_name();
+    co_await check_script();
   }
   if (!known_.commands.runs(command_kind::enrolment))
     msg::log_line("api_not_bound").track(config_.listen_for(*known_.state));

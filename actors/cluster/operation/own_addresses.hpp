@@ -18,10 +18,11 @@ struct renumber_intent {
   std::string virt_interface{};
   net::address_rules option_overrides{};
   net::address_rules renumbering{};
+  std::optional<std::string> script{}; ///< absent in the files of earlier releases
   static void fields(auto& self, auto&& map) {
     map("NewAddress", self.new_address, "ConsensusAddr", self.consensus_addr, "BindAddr", self.bind_addr,
         "ApiUrl", self.api_url, "VirtInterface", self.virt_interface, "OptionOverrides",
-        self.option_overrides, "Renumbering", self.renumbering);
+        self.option_overrides, "Renumbering", self.renumbering, "VirtInterfaceScript", self.script);
   }
 };
 
@@ -52,6 +53,10 @@ private:
   boost::asio::awaitable<void> follow_first_vip();
   boost::asio::awaitable<void> find_interfaces();
   boost::asio::awaitable<void> resolve_intent();
+  /// Moves a member with a DNS name to its host's new address.
+  boost::asio::awaitable<void> follow_name();
+  /// Reports a script that is missing here, before a failover shows it.
+  boost::asio::awaitable<void> check_script();
 
   enrolment& enrols_;
   member_links& links_;
@@ -60,6 +65,7 @@ private:
   std::chrono::steady_clock::time_point next_search_;
   std::string first_vip_; ///< for which VirtInterface was chosen; empty while this node holds none
   std::chrono::steady_clock::time_point next_first_search_;
+  std::chrono::steady_clock::time_point next_host_check_;
 };
 
 } // namespace holdfast::cluster

@@ -3,6 +3,7 @@
 #include "actors/cluster/own_record.hpp"
 #include "actors/runtime/tasks.hpp"
 #include "crypto/random.hpp"
+#include "nodefiles/vip_interface.hpp"
 #include "util/log_line.hpp"
 
 #include <fmt/ranges.h>
@@ -44,14 +45,13 @@ msg::result<void> node_setup::place(msg::ha_state& state, const msg::node_option
   state.virt_interface_script = options.script;
   if (state.load_balanced)
     return {};
-  const auto link = choose_interface(
-      host, {state.virt_addr, options.interface.empty() ? own.virt_interface : options.interface},
-      local->address);
+  if (options.script.empty())
+    state.virt_interface_script = own.virt_interface_script;
+  const auto link = interface_for(
+      host, {state.virt_addr, options.interface.empty() ? own.virt_interface : options.interface}, state);
   if (!link && !state.observer)
     return msg::failure(link.error());
   state.virt_interface = link ? *link : std::string();
-  if (options.script.empty())
-    state.virt_interface_script = own.virt_interface_script;
   return {};
 }
 
@@ -65,8 +65,10 @@ msg::cluster_answer node_setup::compare(const msg::node_options& options) const 
       (!options.interface.empty() && link_of_label(options.interface) != link_of_label(own.virt_interface)))
     return refused(outcome::conflict, config_.name + " is already a member, with another address or "
                                                      "interface: change these with holdfast ha renumber");
-  if ((options.observer && !own.observer) ||
-      (!options.script.empty() && options.script != own.virt_interface_script))
+  if (!options.script.empty() && options.script != own.virt_interface_script)
+    return refused(outcome::conflict, config_.name + " is already a member, with other options: change its "
+                                                     "script with holdfast ha renumber --interface-script");
+  if (options.observer && !own.observer)
     return refused(outcome::conflict,
                    config_.name +
                        " is already a member, with other options: run holdfast ha leave, then join again");
@@ -79,7 +81,7 @@ awaitable<msg::cluster_answer> node_setup::init(msg::init_cluster call) {
   msg::ha_state state;
   state.load_balanced = call.vips.empty();
   if (state.load_balanced)
-    call.vips.push_back(call.load_balancer);
+    call.vips.push_back(net::dns_name(call.load_balancer).value_or(call.load_balancer));
   if (const auto first = msg::virtual_ip::parse(call.vips.front()); call.node.interface.empty()) {
     call.node.interface = first.interface;
     call.vips.front() = first.cidr;
@@ -116,7 +118,7 @@ awaitable<msg::cluster_answer> node_setup::create(const msg::init_cluster& call,
   // A balancer's address is no reason to expose a node that its user has started on loopback.
   const bool stays_local = state.load_balanced && !config_.packaged && net::is_loopback(config_.static_ip);
   const auto neighbor = stays_local ? config_.static_ip : std::string(net::without_prefix(state.virt_addr));
-  if (const auto placed = place(state, call.node, here.host, neighbor); !placed)
+  if (const auto placed = place(state, call.node, here.host, net::is_ip(neighbor) ? neighbor : ""); !placed)
     co_return refused(outcome::invalid, placed.error());
   state.ha_id = call.ha_id.empty() ? known_.state->ha_id : call.ha_id;
   if (state.ha_id.empty())

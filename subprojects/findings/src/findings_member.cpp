@@ -231,6 +231,12 @@ private:
       else if (event == "listener_failed" || event == "vip_listen_failed")
         add("listener-failed", severity::error, reason,
             "stop the other program that uses this port, or allow the port in the firewall of its host; it retries automatically");
+      else if (event == "formation_waiting")
+        add("cluster-not-formed", severity::error, "is not in its cluster yet", reason);
+      else if (event == "shared_secret_unusable")
+        add("shared-secret-unusable", severity::warning, "cannot admit hosts of RS_HA_PEERS", reason);
+      else if (event == "address_script_missing")
+        add("address-script-missing", severity::error, reason, address_script_remedy);
       else if (event == "files_not_shown")
         add("files-not-placed", severity::error, "its file tree is out of date: " + reason,
             "check space and permissions below its file root; it retries automatically");

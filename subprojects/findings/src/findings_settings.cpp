@@ -86,6 +86,21 @@ void compare_pair_addresses(const std::vector<examined_member>& members, std::ve
                    "RS_HA_ADDRESS, and start it"});
 }
 
+/// A member of a cluster also reports this itself. The nodes of a pair and members of earlier releases do not.
+void compare_scripts(const std::vector<examined_member>& members, std::vector<finding>& out) {
+  const auto user = std::ranges::find_if(
+      members, [](const examined_member& one) { return !one.observer && one.health.vip.mode == "script"; });
+  for (const auto& member : members) {
+    if (user != members.end() && !member.observer && member.health.vip.mode == "address")
+      out.push_back({"address-script-missing", severity::error, member.id,
+                     "it has no address script, but " + user->id + " uses " + user->health.vip.script,
+                     member.standby.paired
+                         ? "install the script there, stop the node, set VirtInterfaceScript "
+                           "in its ha-state.json, and start it"
+                         : address_script_remedy});
+  }
+}
+
 void compare_names(const std::vector<examined_member>& members, std::vector<finding>& out) {
   if (paired(members)) // its commands name no member
     return;
@@ -109,6 +124,7 @@ void examine_settings(const std::vector<examined_member>& members, std::vector<f
   compare_api_ports(members, out);
   compare_options(members, out);
   compare_pair_addresses(members, out);
+  compare_scripts(members, out);
   compare_names(members, out);
 }
 

@@ -107,6 +107,9 @@ void add_renumber_command(CLI::App& ha, context& c) {
   command->add_option("--advertise", call->advertise,
                       "the NAME[:PORT] or IP[:PORT] at which other members reach it");
   command->add_option("--interface", call->interface, "network interface for the first virtual IP");
+  command->add_option_function<std::string>(
+      "--interface-script", [call](const std::string& path) { call->script = path; },
+      "program that adds and removes the virtual IPs; an empty string removes it");
   auto* root = command
                    ->add_option("--base-root", c.config.base_root,
                                 "its base root, if the daemon is stopped or cannot start")

@@ -8,6 +8,9 @@
 
 #include <fmt/chrono.h>
 
+#include <algorithm>
+#include <cstring>
+
 namespace holdfast::cli {
 
 namespace {
@@ -22,6 +25,19 @@ std::string create_join_token(session& server, const std::string& ttl) {
   return text(server.send("POST", join_tokens_path, body)["Tokens"][0], "Token");
 }
 
+/// One word of a POSIX shell.
+std::string shell_word(const std::string& text) {
+  const auto is_plain = [](unsigned char c) {
+    return std::isalnum(c) != 0 || std::strchr("/._-", c) != nullptr;
+  };
+  if (std::ranges::all_of(text, is_plain))
+    return text;
+  std::string out = "'";
+  for (const char c : text)
+    out += c == '\'' ? "'\\''" : std::string(1, c);
+  return out + "'";
+}
+
 void init_cluster(context& c, const msg::init_cluster& call, const std::vector<std::string>& dns_names) {
   check_certificate_names(dns_names);
   auto report = c.server().send("POST", "system/consensus/enroll/init", json::encode(call));
@@ -33,7 +49,10 @@ void init_cluster(context& c, const msg::init_cluster& call, const std::vector<s
     change_certificate_names(c.server(), dns_names, {});
   if (const auto fingerprint = cluster_fingerprint(c.server()); !fingerprint.empty())
     set("Fingerprint", fingerprint);
-  set("JoinCommand", "holdfast ha join " + create_join_token(c.server(), "24h"));
+  const auto script = text(report, "VirtInterfaceScript");
+  // The token stays the last word, where scripts look for it.
+  const auto options = script.empty() ? "" : "--interface-script " + shell_word(script) + " ";
+  set("JoinCommand", "holdfast ha join " + options + create_join_token(c.server(), "24h"));
   if (flag(report, "NeedsPassword")) { // last, because it ends this session
     const auto password = net::random_hex(12);
     (void)c.server().send("PUT", "users/rocketskates/password",
@@ -58,7 +77,7 @@ void add_init_command(CLI::App& ha, context& c) {
   command->add_option("--vip", call->vips, "virtual IP as ADDRESS/PREFIX[@INTERFACE]; may be repeated")
       ->delimiter(',');
   command->add_option("--load-balancer", call->load_balancer,
-                      "IP address of an external load balancer, instead of --vip");
+                      "IP address or DNS name of an external load balancer, instead of --vip");
   command->add_option("--name", call->ha_id, "name of the cluster; default: generated");
   const auto dns_names = std::make_shared<std::vector<std::string>>();
   command

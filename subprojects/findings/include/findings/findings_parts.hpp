@@ -5,6 +5,10 @@
 
 namespace holdfast::findings {
 
+inline constexpr const char* address_script_remedy =
+    "install the script on that member, owned by root and executable, and run there: holdfast ha renumber "
+    "--interface-script FILE";
+
 inline constexpr std::uint64_t day_s = 24 * 60 * 60;
 inline constexpr std::uint64_t slow_sync_us = 100'000;
 

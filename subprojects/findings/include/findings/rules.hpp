@@ -61,6 +61,8 @@ inline constexpr rule rule_table[] = {
     {"listener-failed"},
     {"error-persists", an_election},
     {"node-removed"},
+    {"cluster-not-formed"},
+    {"shared-secret-unusable"},
     {"member-joining", a_moment},
     {"member-recovering", a_moment},
     {"state-differs"},
@@ -78,6 +80,7 @@ inline constexpr rule rule_table[] = {
     {"clock-skew", an_election, an_election},
     // The virtual address.
     {"address-unfit", an_election},
+    {"address-script-missing"},
     {"address-not-held", an_election},
     {"address-conflict"},
     {"address-on-two"},
