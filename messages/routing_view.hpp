@@ -30,6 +30,7 @@ struct routing_view {
   bool clustered = false; ///< a member of a cluster; false: the node is alone and answers everything
   bool active = false;    ///< this node is the active one
   bool removed = false;   ///< taken out of the cluster for good
+  bool forming = false;   ///< it has no data, and waits to found or join the cluster of --ha-peers
   bool disk_full = false;
   std::string self_id;           ///< ConsensusID
   std::string own_ip;            ///< of ConsensusAddr; source of every connection to a member

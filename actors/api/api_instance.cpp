@@ -215,6 +215,8 @@ std::optional<error_body> api_instance::refusal_of(serving::decision how, const 
   const auto bar = shared_.gate.bar();
   const auto why = own == serving::role::removed
                        ? why_no_active(*shared_.routing())
+                   : own == serving::role::forming
+                       ? std::string(serving::forming_reason)
                        : std::string(to_string(bar == msg::write_bar::none ? msg::write_bar::passive : bar));
   auto refusal = unavailable(head.method_name, (how == decision::redirect ? "Not serving here: " : "Not serving: ") + why);
   refusal.not_done = true;

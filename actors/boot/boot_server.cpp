@@ -387,7 +387,9 @@ std::optional<net::http_response> boot_server::refusal_for_role(const net::http_
   const auto how = parts_.node.decide(serving::need::current_data);
   if (how == serving::decision::refuse)
     return boot_error(http_status::service_unavailable,
-                      "This node was removed from the cluster; use a member");
+                      parts_.node.role() == serving::role::forming
+                          ? "This node has not joined its cluster yet; use a member"
+                          : "This node was removed from the cluster; use a member");
   if (how != serving::decision::redirect) // current_view() waits for the store and for the active member
     return std::nullopt;
   const auto place = parts_.node.place->get();

@@ -46,6 +46,8 @@ bool member_role::has_lost_leader() const {
 void member_role::require_service() const {
   if (parts_.node.role() == serving::role::removed)
     throw status(code::unavailable, "this node has been removed from its cluster: use another endpoint");
+  if (parts_.node.role() == serving::role::forming)
+    throw status(code::unavailable, std::string(serving::forming_reason));
   if (const auto how = parts_.node.decide(serving::need::local_data); how != serving::decision::serve)
     throw status(code::unavailable, how == serving::decision::wait
                                         ? std::string(serving::starting_reason)

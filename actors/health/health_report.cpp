@@ -111,6 +111,8 @@ void add_digests(const msg::consensus_status& status, msg::member_health& out) {
 /// Consensus derives its refusal from the duties, which lag behind a suspension. It also does not know whether
 /// `cluster` told the API about the role before it went down.
 std::string write_refusal_of(const health_inputs& from, const msg::consensus_status& status) {
+  if (from.forming)
+    return "this node has not joined its cluster yet";
   if (status.leader_id.empty() || status.leader_id != status.node_id)
     return status.write_refusal;
   for (const auto actor : {part::api, part::replay}) {

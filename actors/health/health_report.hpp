@@ -19,6 +19,7 @@ struct health_inputs {
   bool paired = false;
   bool fenced = false;         ///< a node of a pair leads its own log even while it may not serve
   bool routes_to_self = false; ///< the API executes writes here instead of forwarding them
+  bool forming = false;        ///< see msg::routing_view
   std::optional<msg::consensus_status> consensus;
   std::optional<msg::log_digest> log;
   std::int64_t log_response_us = 0;

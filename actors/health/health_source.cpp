@@ -27,6 +27,7 @@ void health_source::add_published(health_inputs& into) const {
   into.fenced = into.paired && !place->get()->serves;
   const auto& view = routing->get();
   into.routes_to_self = !view || !view->clustered || view->active;
+  into.forming = view && view->forming;
 }
 
 boost::asio::awaitable<msg::member_health> health_source::report() const {

@@ -5,6 +5,8 @@ namespace holdfast::serving {
 role serving_role(const msg::routing_view* routing, const msg::standby_place* place, msg::write_bar bar) {
   if (routing != nullptr && routing->removed)
     return role::removed;
+  if (routing != nullptr && routing->forming)
+    return role::forming;
   if (bar == msg::write_bar::waiting)
     return role::pair_empty;
   const bool paired = place != nullptr && place->paired;
@@ -17,6 +19,8 @@ role serving_role(const msg::routing_view* routing, const msg::standby_place* pl
 }
 
 decision decide(role own, msg::store_phase phase, need wanted) {
+  if (own == role::forming && (wanted == need::local_data || wanted == need::current_data))
+    return phase == msg::store_phase::ready ? decision::refuse : decision::wait;
   if (wanted == need::current_data && !takes_writes(own))
     return own == role::removed   ? decision::refuse
            : own == role::passive ? decision::ask_active
@@ -31,8 +35,8 @@ decision decide(role own, msg::store_phase phase, need wanted) {
 }
 
 std::string_view name_of(role own) {
-  constexpr std::array names{"standalone",           "active", "passive", "active in a pair", "standby",
-                             "standby without data", "removed"};
+  constexpr std::array names{"standalone",           "active",  "passive", "active in a pair", "standby",
+                             "standby without data", "removed", "forming"};
   return names.at(static_cast<std::size_t>(own));
 }
 

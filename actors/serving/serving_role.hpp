@@ -16,6 +16,7 @@ enum class role : std::uint8_t {
   pair_standby, ///< any other node of a pair, also one that is about to become active
   pair_empty,   ///< a standby before its first copy, whose data is not the pair's
   removed,      ///< its data and accounts are those of the day on which it was removed
+  forming,      ///< it is about to join a cluster, which would discard what clients store now
 };
 
 [[nodiscard]] std::string_view name_of(role own);
@@ -50,6 +51,9 @@ enum class decision : std::uint8_t {
 };
 
 [[nodiscard]] decision decide(role own, msg::store_phase phase, need wanted);
+
+inline constexpr std::string_view forming_reason =
+    "this node has not joined its cluster yet: use another member, or run holdfast status on this host";
 
 /// For a request that has waited too long.
 inline constexpr std::string_view starting_reason =

@@ -15,6 +15,8 @@ TEST_CASE("one table says how every role serves in every phase") {
   };
   const auto alone = member(false, true), active = member(true, true), passive = member(true, false),
              removed = member(true, false, true);
+  auto forming = alone;
+  forming.forming = true;
   msg::standby_place unpaired, follows, leads;
   follows.paired = leads.paired = leads.serves = true;
   struct row {
@@ -39,6 +41,7 @@ TEST_CASE("one table says how every role serves in every phase") {
       {nullptr, &follows, bar::passive, role::pair_standby, "WWWR SWWR SSSR"},
       {nullptr, &follows, bar::waiting, role::pair_empty, "WW-R SS-R SS-R"},
       {&removed, &unpaired, bar::none, role::removed, "WW-- SS-- SS--"},
+      {&forming, &unpaired, bar::none, role::forming, "WWWW SWWW SS--"},
   };
   for (const auto& one : table) {
     CAPTURE(&one - table);
