@@ -208,6 +208,37 @@ struct setup_report {
   }
 };
 
+/// What a host of --ha-peers tells the others about itself.
+struct peer_status {
+  std::string instance{}; ///< random; changes when its actor `cluster` restarts
+  std::string stage{};    ///< see cluster::peer_stage
+  std::string peer{};     ///< its own entry in --ha-peers; empty: none
+  std::string address{};  ///< the consensus address that it would join with
+  std::string settings{}; ///< see cluster::formation_digest()
+  bool observer = false;
+  bool founding = false;
+  // Of a member.
+  std::string cluster_id{};
+  bool active = false;
+  std::string active_url{}; ///< empty: no member is active
+  // If a join token was asked for, one of these.
+  std::string token{}; ///< secret
+  std::string refusal{};
+  bool operator==(const peer_status&) const = default;
+  static void fields(auto& self, auto&& map) {
+    map("Instance", self.instance, "Stage", self.stage, "Peer", self.peer, "Address", self.address,
+        "Settings", self.settings, "Observer", self.observer, "Founding", self.founding, "ClusterID",
+        self.cluster_id, "Active", self.active, "ActiveUrl", self.active_url, "Token", self.token, "Refusal",
+        self.refusal);
+  }
+};
+
+struct peer_reply {
+  std::string status{}; ///< a peer_status as JSON text, so that the proof also covers keys of later releases
+  std::string proof{};
+  static void fields(auto& self, auto&& map) { map("Status", self.status, "Proof", self.proof); }
+};
+
 struct member_priority {
   std::string consensus_id{};
   std::string name{};
@@ -228,6 +259,6 @@ using cluster_answer =
     call_result<bool, consensus_id, node_settings, introduction, join_ticket, cluster_proof, trust_reply,
                 admission_offer, removed_member, finished_upgrade, accepted_restart, changed_address,
                 backup_assignment, membership_reply, digest_reply, copy_reply, join_token_list, join_grant,
-                setup_report, priority_list>;
+                setup_report, priority_list, peer_reply>;
 
 } // namespace holdfast::msg

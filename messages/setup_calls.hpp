@@ -26,6 +26,7 @@ struct init_cluster {
   std::string load_balancer{};
   std::string ha_id{};
   bool force = false;
+  bool unattended = false; ///< see enrol_node
   static void fields(auto& self, auto&& map) {
     node_options::fields(self.node, map);
     map("VirtAddrs", self.vips, "LoadBalancer", self.load_balancer, "HaID", self.ha_id);
@@ -82,6 +83,17 @@ struct redeem_join_token {
   bool remove = false; ///< the checks have passed: remove that member now
   static void fields(auto& self, auto&& map) {
     map("Id", self.id, "Secret", self.secret, "Replace", self.replace, "Remove", self.remove);
+  }
+};
+
+/// From a host of --ha-peers; see actors/cluster/formation/peer_exchange.hpp. Open to anybody.
+struct query_peer {
+  static constexpr std::string_view name = "form";
+  std::string nonce{};
+  bool join = false; ///< it asks for a join token
+  std::string proof{};
+  static void fields(auto& self, auto&& map) {
+    map("Nonce", self.nonce, "Join", self.join, "Proof", self.proof);
   }
 };
 

@@ -23,6 +23,10 @@ void cluster::start() {
   known_.role = config_.group->role.get();
   known_.set_members(config_.group->members.get());
   poke();
+  if (!config_.formation.peers.empty()) {
+    auto form = [self = shared_from_this()]() -> awaitable<void> { co_await self->formation_.run(); };
+    runtime::spawn(config_.executor, "cluster.formation", std::move(form));
+  }
   if (config_.join_token_file.empty())
     return;
   auto work = [self = shared_from_this()]() -> awaitable<void> { co_await self->setup_.join_unattended(); };

@@ -4,6 +4,7 @@
 //   commands/     the queue, the runner and the plans of commands
 //   enrolment/    this node is enrolled, and others are admitted here
 //   setup/        `ha init` and `ha join`
+//   formation/    the same without a command, from --ha-peers
 //   operation/    commands that also ask other members or the host
 //   upkeep/       ha-state.json, links and records follow the replicated facts (HST-05, CON-07, CON-08)
 //
@@ -13,6 +14,7 @@
 #include "actors/cluster/commands/member_commands.hpp"
 #include "actors/cluster/enrolment/enrolment.hpp"
 #include "actors/cluster/format_gate.hpp"
+#include "actors/cluster/formation/formation.hpp"
 #include "actors/cluster/hand_over.hpp"
 #include "actors/cluster/operation/address_change.hpp"
 #include "actors/cluster/operation/restarts.hpp"
@@ -94,6 +96,7 @@ private:
   answer_t hand_on(msg::get_join_progress call) { return setup_.progress(std::move(call)); }
   answer_t hand_on(msg::manage_join_tokens call) { return tokens_.manage(std::move(call)); }
   answer_t hand_on(msg::redeem_join_token call) { return tokens_.redeem(std::move(call)); }
+  answer_t hand_on(msg::query_peer call) { return formation_.answer(std::move(call)); }
   answer_t hand_on(msg::renumber_node call) { return own_addresses_.renumber(std::move(call)); }
   answer_t hand_on(msg::manage_priorities call) { return commands_.set_priorities(std::move(call)); }
   answer_t hand_on(msg::member_call call) { return from_member(std::move(call)); }
@@ -135,6 +138,7 @@ private:
   address_change address_{tools_, enrolment_, gate_, runner_};
   join_tokens tokens_{tools_, runner_, tickets_, commands_};
   node_setup setup_{tools_, enrolment_};
+  formation formation_{tools_, enrolment_, setup_, life_, tokens_, commands_};
   own_addresses own_addresses_{tools_, enrolment_, links_, gate_};
   upkeep upkeep_{tools_,
                  {links_, routing_, vip_, held_, join_, admission_, records_, certificate_, repair_, copies_,

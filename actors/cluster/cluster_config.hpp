@@ -64,6 +64,13 @@ struct own_certificate {
   net::pem_pair restored{}; ///< if it is the installed cluster certificate of a backup
 };
 
+/// --ha-peers and its secret, of which exactly one form is set. No peers: the node forms no cluster by itself.
+struct formation_options {
+  std::vector<net::ip_endpoint> peers;
+  std::string secret;
+  std::string secret_file;
+};
+
 struct cluster_config {
   boost::asio::any_io_executor executor;
   runtime::asker* ask = nullptr;
@@ -129,6 +136,8 @@ struct cluster_config {
   std::string listen_ip;
   bool packaged = false; ///< a loopback static_ip is the package's default rather than the user's choice
   std::string join_token_file;
+  formation_options formation;
+  std::string advertise; ///< the default of `ha init` and `ha join`
   /// Makes the API listen where a node with that state must. An empty string, or why it cannot.
   std::function<std::string(const msg::ha_state&)> listen_for = [](const msg::ha_state&) {
     return std::string();

@@ -46,6 +46,7 @@ struct known_facts {
   bool copied = false;            ///< no vote yet, for this disk is a copy (copies, start_comparison)
   std::optional<join_intent> join; ///< saved before a join's first change, until this node votes (join)
   bool links_off = false;          ///< a removed node needs its address to be checked for a join (enrolment)
+  bool forming = false;            ///< see routing_view::forming (formation)
   command_queue commands;
   std::uint64_t backup_made_ms = 0;                  ///< see backup_record (upkeep)
   std::map<std::string, std::string> vip_interfaces; ///< by entry of ExtraVirtAddrs (own_addresses)

@@ -4,6 +4,7 @@ cluster_sources = files('cluster.cpp', 'cluster_actor.cpp', 'commands/command_qu
   'enrolment/cluster_proof.cpp', 'enrolment/enrolment.cpp',
   'enrolment/enrolment_rules.cpp', 'enrolment/join.cpp', 'enrolment/join_moves.cpp', 'enrolment/join_tickets.cpp',
   'enrolment/reach_trial.cpp', 'enrolment/renewal.cpp', 'entitlement.cpp', 'entitlement_check.cpp', 'format_gate.cpp',
+  'formation/formation.cpp', 'formation/formation_rules.cpp', 'formation/peer_admission.cpp', 'formation/peer_exchange.cpp',
   'lifecycle/life_cycle.cpp', 'lifecycle/life_rules.cpp',
   'hand_over.cpp', 'known_facts.cpp', 'member_calls.cpp', 'member_client.cpp', 'member_links.cpp',
   'operation/address_change.cpp',

@@ -25,6 +25,7 @@ void routing::show() {
   publish();
   auto now = std::make_shared<msg::routing_view>();
   now->clustered = known_.state->consensus_enabled;
+  now->forming = known_.forming && !now->clustered;
   now->self_id = known_.state->consensus_id;
   now->disk_full = known_.role.disk_full || known_.role.deletions_only;
   if (const auto own = net::parse_endpoint(known_.state->local_addr()))

@@ -130,7 +130,7 @@ void service::feed_watchdog() {
 /// one, so it stops waiting after 10 s without progress.
 boost::asio::awaitable<void> service::await_logins() {
   using namespace std::chrono_literals;
-  const bool depends_on_others = with_.state.consensus_enabled || with_.pair.paired;
+  const bool depends_on_others = with_.state.consensus_enabled || with_.pair.paired || !settings_.ha_peers.empty();
   auto patience = 10'000ms;
   boost::asio::steady_timer pause(loop_.context());
   for (std::uint64_t applied = 0; !ending_ && somebody_is_notified();) {
@@ -164,6 +164,8 @@ boost::asio::awaitable<void> service::keep_status_text() {
     auto text =
         status ? status_text(*status, ha_state_->get()->consensus_enabled, *place_->get(), installed_.look())
                : "the replicated state does not respond";
+    if (serving_.role() == serving::role::forming)
+      text = "waiting to form a cluster; holdfast status says why";
     if (text != told && notify_status(text))
       told = std::move(text);
     pause.expires_after(std::chrono::seconds(1));

@@ -12,6 +12,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <filesystem>
 
@@ -88,6 +89,25 @@ std::string port_clash(const settings& all) {
   return {};
 }
 
+std::string check_peer_options(settings& all) {
+  if (all.ha_peers.empty())
+    return all.ha_secret.empty() && all.ha_secret_file.empty() ? "" : "--ha-secret and --ha-secret-file need --ha-peers";
+  if (all.ha_secret.empty() == all.ha_secret_file.empty())
+    return "--ha-peers needs either --ha-secret or --ha-secret-file";
+  if (all.ha_address.empty())
+    return "--ha-peers needs the cluster's address in --ha-address";
+  if (all.ha_enabled || all.ha_passive || !all.ha_join_token_file.empty())
+    return "--ha-peers forms a cluster by itself: remove --ha-enabled, --ha-passive and --ha-join-token-file";
+  for (auto peer = all.ha_peers.begin(); peer != all.ha_peers.end(); ++peer) {
+    if (std::find(all.ha_peers.begin(), peer, *peer) != peer)
+      return "--ha-peers names " + to_string(*peer) + " twice: correct the list";
+  }
+  // Nobody is there to change the password before the node is on the network.
+  if (std::ranges::count(all.given, "--remote-default-password", &cluster::given_option::flag) == 0)
+    all.remote_default_password = false;
+  return {};
+}
+
 /// Rules between options. HA rules that need the state file or this host are in ha_state_store.hpp.
 std::string check_together(settings& all) {
   if (!all.ha_consensus_addr.empty() && net::is_ip(all.ha_consensus_addr))
@@ -97,6 +117,10 @@ std::string check_together(settings& all) {
            "': the server's id must differ from the cluster's";
   if (!all.ha_join_token_file.empty() && all.ha_enabled && all.ha_consensus_addr.empty())
     return "--ha-enabled starts a pair, and --ha-join-token-file joins a cluster: remove one of them";
+  if (auto error = check_peer_options(all); !error.empty())
+    return error;
+  if (!all.ha_advertise.empty() && all.ha_enabled && all.ha_consensus_addr.empty())
+    return "--ha-enabled starts a pair, and --ha-advertise is for a cluster: remove one of them";
   if (auto clash = port_clash(all); !clash.empty())
     return clash;
   if ((all.etcd_local_port != 0) == all.etcd_local_user.empty())

@@ -6,6 +6,7 @@
 #pragma once
 
 #include "nodefiles/ha_options.hpp"
+#include "util/ip_text.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -65,6 +66,10 @@ struct settings : cluster::ha_options {
   std::uint64_t log_limit = std::uint64_t{64} << 20; ///< bytes; the log is not cut below it (WAL-05)
   std::uint64_t memory_budget = 0; ///< bytes; 0: derived from the usable memory
   std::string ha_join_token_file;
+  std::vector<net::ip_endpoint> ha_peers; ///< hosts and API ports
+  std::string ha_secret;                  ///< secret
+  std::string ha_secret_file;
+  std::string ha_advertise; ///< HOST[:PORT]
   bool remote_default_password = true;
 
   /// Address the API listens on; empty means every address. With a loopback static_ip and no --listen, that

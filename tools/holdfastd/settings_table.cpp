@@ -4,8 +4,10 @@
 #include "util/ip_text.hpp"
 #include "util/values.hpp"
 
+#include <algorithm>
 #include <array>
 #include <charconv>
+#include <sstream>
 
 namespace holdfast::daemon {
 
@@ -175,9 +177,10 @@ std::string take_metrics_address(settings& into, const std::string& value) {
 
 /// Both forms are taken here; which one is right depends on the load balancer and is checked at the end.
 std::string take_virtual_address(settings& into, const std::string& value) {
-  if (!net::is_ip(value) && !net::parse_cidr(value))
-    return "an address with its prefix (10.0.0.9/24), or a bare address behind a load balancer";
-  into.ha_address = net::canonical_address(value);
+  const auto name = net::dns_name(value);
+  if (!net::is_ip(value) && !net::parse_cidr(value) && !name)
+    return "an address with its prefix (10.0.0.9/24), or a bare address behind a load balancer, or its DNS name";
+  into.ha_address = name.value_or(net::canonical_address(value));
   return {};
 }
 
@@ -186,9 +189,41 @@ std::string take_consensus_address(settings& into, const std::string& value) {
   // swallow a port that was meant.
   const bool bare = net::is_ip(value) && value.find(':') == std::string::npos;
   if (!bare && !net::parse_endpoint(value))
-    return "ip:port with an IP address of this host and a port from 1 to 65535";
+    return "ip:port with an IP address of this host and a port from 1 to 65535; give a DNS name in "
+           "--ha-advertise (RS_HA_ADVERTISE)";
   into.ha_consensus_addr = net::canonical_address(value);
   return {};
+}
+
+/// --api-port comes earlier in the table.
+std::string take_peers(settings& into, const std::string& value) {
+  constexpr std::size_t most_peers = 32;
+  auto words = value;
+  std::ranges::replace(words, ',', ' ');
+  std::istringstream list(words);
+  bool valid = true;
+  for (std::string word; valid && list >> word;) {
+    const auto peer = net::parse_host_port(word, into.api_port);
+    valid = peer && net::unicast_defect(peer->address).empty();
+    if (valid)
+      into.ha_peers.push_back(*peer);
+  }
+  return valid && !into.ha_peers.empty() && into.ha_peers.size() <= most_peers
+             ? ""
+             : "a list of up to 32 DNS names or IP addresses, separated by commas, each with an optional API port";
+}
+
+std::string take_shared_secret(settings& into, const std::string& value) {
+  into.ha_secret = value;
+  return value.size() >= cluster::min_shared_secret_bytes
+             ? ""
+             : "at least 20 characters long; openssl rand -hex 32 makes a good one";
+}
+
+std::string take_advertised(settings& into, const std::string& value) {
+  const auto at = net::parse_host_port(value, into.consensus_port);
+  into.ha_advertise = value;
+  return at && net::unicast_defect(at->address).empty() ? "" : "a DNS name or IP address, with an optional port";
 }
 
 std::string take_url(settings& into, const std::string& value) {
@@ -361,7 +396,7 @@ constexpr auto rows = std::to_array<option_row>({
     {"--ha-id", "", "RS_HA_ID", kind::text, "ID", "", "High availability",
      "id of the cluster, the same on every member", take_id<&settings::ha_id>},
     {"--ha-address", "", "RS_HA_ADDRESS", kind::text, "ADDR", "", "High availability",
-     "virtual IP in CIDR notation, or without a prefix behind a load balancer", take_virtual_address},
+     "virtual IP in CIDR notation, or the IP address or DNS name of a load balancer", take_virtual_address},
     {"--ha-interface", "", "RS_HA_INTERFACE", kind::text, "LINK", "", "High availability",
      "network interface for the virtual IP; not used behind a load balancer",
      take_id<&settings::ha_interface>},
@@ -393,6 +428,14 @@ constexpr auto rows = std::to_array<option_row>({
     {"--ha-join-token-file", "", "RS_HA_JOIN_TOKEN_FILE", kind::text, "FILE", "", "High availability",
      "file with a join token; a fresh node joins that cluster as soon as it can, and never creates one",
      take_path<&settings::ha_join_token_file>},
+    {"--ha-peers", "", "RS_HA_PEERS", kind::text, "HOSTS", "", "High availability",
+     "names of all hosts of a cluster, separated by commas; they form it without a command", take_peers},
+    {"--ha-secret", "", "RS_HA_SECRET", kind::secret, "SECRET", "", "High availability",
+     "secret that the hosts of --ha-peers share; it admits a host to the cluster", take_shared_secret},
+    {"--ha-secret-file", "", "RS_HA_SECRET_FILE", kind::text, "FILE", "", "High availability",
+     "file with that secret", take_path<&settings::ha_secret_file>},
+    {"--ha-advertise", "", "RS_HA_ADVERTISE", kind::text, "HOST", "", "High availability",
+     "NAME[:PORT] or IP[:PORT] at which the other members reach this node once it has joined", take_advertised},
     {"--ha-consensus-addr", "", "RS_HA_CONSENSUS_ADDR", kind::text, "IP:PORT", "", "High availability",
      "address for all traffic between members; the default ConsensusAddr at enrolment",
      take_consensus_address},

@@ -27,6 +27,8 @@ inline constexpr route_name open_routes[] = {
     {net::http_method::post, "system/consensus/member"},
     {net::http_method::post, "system/consensus/redeem"},
     {net::http_method::post, "system/consensus/enroll/progress"},
+    // Hosts that form a cluster: proven by their shared secret.
+    {net::http_method::post, "system/consensus/form"},
     // Content and events for members alone: proven by their certificate.
     {net::http_method::get, "system/consensus/events"},
     {net::http_method::get, "system/consensus/files/{id}"},

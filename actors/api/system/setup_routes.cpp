@@ -89,6 +89,11 @@ awaitable<net::http_response> post_redeem(request_context& ctx, system_services&
   co_return co_await ask_cluster(ctx, with, std::move(call));
 }
 
+awaitable<net::http_response> post_peer_query(request_context& ctx, system_services& with) {
+  const auto body = co_await ctx.json_body(1024);
+  co_return co_await ask_cluster(ctx, with, parse_call<msg::query_peer>(ctx, body));
+}
+
 awaitable<net::http_response> post_address(request_context& ctx, system_services& with) {
   const auto body = co_await ctx.json_body(1024);
   auto call = parse_call<msg::change_address>(ctx, body);
@@ -111,6 +116,7 @@ void add_setup_routes(router& into, system_services& with) {
   add(http_method::post, "system/consensus/enroll/progress", admit::anybody(),
       post_setup_call<msg::get_join_progress>);
   add(http_method::post, "system/consensus/redeem", admit::anybody(), post_redeem);
+  add(http_method::post, "system/consensus/form", admit::anybody(), post_peer_query);
   add(http_method::get, "system/consensus/joinTokens", control, get_setup_call<msg::manage_join_tokens>);
   add(http_method::post, "system/consensus/joinTokens", control, post_join_token);
   add(http_method::del, "system/consensus/joinTokens/{id}", control, delete_join_token);

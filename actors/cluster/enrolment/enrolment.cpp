@@ -134,19 +134,24 @@ awaitable<std::string> enrolment::in_use(msg::ha_state state, std::string addres
       state.virt_interface;
 }
 
-awaitable<std::string> enrolment::check_founder(const msg::ha_state& next, bool force,
+awaitable<std::string> enrolment::check_founder(const msg::ha_state& next, const msg::enrol_node& call,
                                                 const std::string& force_option) {
   if (!config_.join_token_file.empty())
     co_return "This node is set to join a cluster, so it creates none: remove RS_HA_JOIN_TOKEN_FILE and "
               "restart it first";
-  if (force)
+  if (call.force)
     co_return std::string{};
+  if (!config_.formation.peers.empty() && !call.unattended)
+    co_return "This node forms a cluster with RS_HA_PEERS by itself, and holdfast status says what it waits for. "
+              "If none of those peers can be a member of a cluster, add " + force_option;
   for (const auto& address : msg::all_virt_addrs(next)) {
     const auto used = co_await in_use(next, address);
     if (!used.empty())
       co_return "VirtAddr " + used +
           ". Choose a free address, or remove it from that host. To use it anyway, add " + force_option;
   }
+  if (call.unattended) // this host may know its own name only as a loopback address
+    co_return std::string{};
   const auto error = co_await try_api(config_.executor, next.api_url);
   co_return error.empty() ? error
                           : error + ". If only other hosts can reach that address, add " + force_option;
@@ -258,7 +263,7 @@ awaitable<msg::cluster_answer> enrolment::enrol_anew(msg::enrol_node call, std::
   auto obstacle = config_.listen_for(posted); // undone by own_addresses if the enrolment fails
   const auto next = enrolled_state(here.current, posted, config_.api_port);
   if (obstacle.empty() && !joins)
-    obstacle = co_await check_founder(next, call.force, force_option);
+    obstacle = co_await check_founder(next, call, force_option);
   if (!obstacle.empty())
     co_return refused(outcome::invalid, obstacle);
   msg::cluster_answer out;

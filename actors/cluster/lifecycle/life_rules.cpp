@@ -29,7 +29,7 @@ bool runs_when_removed(const msg::cluster_call& call) {
     return enrol->state.consensus_enabled; // otherwise it would create a cluster from the former one's data
   return is_call_among<msg::join_cluster, msg::get_join_progress, msg::leave_cluster, msg::restart_node,
                        msg::is_fail_over_safe, msg::member_call, msg::exchange_trust, msg::prove_cluster,
-                       msg::admit_node, msg::redeem_ticket, msg::redeem_join_token>(call);
+                       msg::admit_node, msg::redeem_ticket, msg::redeem_join_token, msg::query_peer>(call);
 }
 
 std::string removed_refusal(const std::string& node, const std::string& cluster_name) {

@@ -35,7 +35,8 @@ msg::result<void> node_setup::place(msg::ha_state& state, const msg::node_option
   if (!local || !host.has_address(local->address))
     return msg::failure("--address '" + address + "' is not an IP address of " + config_.name +
                         ": give a name or a translated address with --advertise");
-  if (auto set = set_member_address(state, *local, options.advertise); !set)
+  const auto& advertise = options.advertise.empty() ? config_.advertise : options.advertise;
+  if (auto set = set_member_address(state, *local, advertise); !set)
     return set;
   state.option_overrides = own.option_overrides;
   if (net::is_loopback(static_ip) && !net::is_loopback(local->address))
@@ -128,7 +129,8 @@ awaitable<msg::cluster_answer> node_setup::create(const msg::init_cluster& call,
     expected = co_await checks_.check_not_expected(state.local_addr());
   if (!expected.empty())
     co_return refused(outcome::conflict, expected);
-  const msg::enrol_node enrol{state, std::nullopt, call.force};
+  msg::enrol_node enrol{state, std::nullopt, call.force};
+  enrol.unattended = call.unattended;
   co_return co_await enrols_.enrol_in_turn(enrol, "--force");
 }
 

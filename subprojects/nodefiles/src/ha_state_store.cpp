@@ -63,9 +63,14 @@ void refresh_api_url(msg::ha_state& state, const ha_options& from, const host_fa
 
 /// The others of a synchronous pair count at every start.
 bool stands_in_file(const std::string& flag) {
-  constexpr std::array<std::string_view, 6> own = {"--ha-join",      "--ha-token",   "--ha-sync",
-                                                   "--ha-sync-wait", "--ha-signals", "--ha-join-token-file"};
+  constexpr std::array<std::string_view, 10> own = {
+      "--ha-join",  "--ha-token",  "--ha-sync",        "--ha-sync-wait", "--ha-signals", "--ha-join-token-file",
+      "--ha-peers", "--ha-secret", "--ha-secret-file", "--ha-advertise"};
   return flag.starts_with("--ha-") && std::ranges::find(own, flag) == own.end();
+}
+
+bool is_given(const ha_options& from, std::string_view flag) {
+  return std::ranges::count(from.given, flag, &given_option::flag) > 0;
 }
 
 bool begins_pair(const msg::ha_state& state, const ha_options& from) {
@@ -117,7 +122,7 @@ ha_options merge_options(const msg::ha_state& state, const ha_options& from, std
   ha_options out;
   const auto merge = [&]<class Value>(Value ha_options::*option, const char* flag, const Value& stored,
                                       bool applies = true) {
-    const bool given = applies && std::ranges::count(from.given, flag, &given_option::flag) > 0;
+    const bool given = applies && is_given(from, flag);
     out.*option = given ? from.*option : stored;
     if (given)
       applied.insert(flag);
@@ -155,7 +160,7 @@ std::set<std::string> apply_options(msg::ha_state& state, const ha_options& from
   else
     check_options(next, host, out);
   // Nothing uses the options while HA is off, so leftover ones must not stop a node that has run before.
-  const bool joins = std::ranges::count(from.given, "--ha-join-token-file", &given_option::flag) > 0;
+  const bool joins = is_given(from, "--ha-join-token-file") || is_given(from, "--ha-peers");
   if (out.by_options && !next.enabled && !joins) {
     out.warnings.push_back(out.refusal + ". HA is off, so all --ha-* options are ignored: correct or remove them");
     out.refusal.clear();
@@ -175,8 +180,17 @@ void heed_options(msg::ha_state& state, const ha_options& from, const host_facts
     out.begins_pair = true;
     return;
   }
-  const auto applied =
+  auto applied =
       is_open_to_options(state) ? apply_options(state, from, host, out) : std::set<std::string>();
+  if (is_given(from, "--ha-peers")) { // these options stay for good, so only a difference deserves a warning
+    std::set<std::string> given;
+    const auto merged = merge_options(state, from, given);
+    if (std::tie(merged.ha_id, merged.ha_address, merged.ha_load_balanced, merged.ha_interface,
+                 merged.ha_interface_script, merged.ha_observer) ==
+        std::tie(state.ha_id, state.virt_addr, state.load_balanced, state.virt_interface,
+                 state.virt_interface_script, state.observer))
+      applied.merge(given);
+  }
   for (const auto& option : from.given) {
     if (stands_in_file(option.flag) && !applied.contains(option.flag))
       out.warnings.push_back(option.spelled + " has no effect: " + std::string(state_name) +

@@ -6,24 +6,11 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 namespace holdfast::daemon {
 
 namespace {
-
-/// A member whose address is gone moves to the one that its DNS name has now.
-void follow_own_name(msg::ha_state& state) {
-  const std::string bound(net::without_port(state.bind_addr));
-  const auto host = cluster::host_facts::collect();
-  if (bound.empty() || host.has_address(bound))
-    return;
-  for (const auto& ip : net::resolve_blocking(std::string(net::without_port(state.consensus_addr)))) {
-    if (!host.has_address(ip) || net::is_loopback(ip) || !net::same_family(ip, bound))
-      continue;
-    state.option_overrides.push_back(fmt::format("{}={}", bound, ip));
-    state.bind_addr = net::map_address({state.option_overrides.back()}, state.bind_addr);
-    return;
-  }
-}
 
 /// Keeps one rule per option that still has an old value, so that an edited option counts again.
 void prune_overrides(const settings& options, msg::ha_state& state) {
@@ -43,14 +30,24 @@ listen_addresses addresses_for(const settings& options, const msg::ha_state& sta
   settings now;
   now.static_ip = net::map_address(state.option_overrides, options.static_ip);
   now.listen = cluster::overridden_listen_ip(state, options.listen);
-  return {now.listen_address(), cluster::overridden_listen_ip(state, options.metrics_ip),
+  // The package keeps a new node on loopback, but its peers must reach it before it is a member.
+  const auto is_remote = [](const net::ip_endpoint& peer) {
+    return !net::is_loopback(peer.address) && peer.address != "localhost";
+  };
+  const bool awaits_peers = now.static_ip == "127.0.0.1" && !state.consensus_enabled &&
+                            std::ranges::any_of(options.ha_peers, is_remote);
+  return {awaits_peers ? now.listen : now.listen_address(),
+          cluster::overridden_listen_ip(state, options.metrics_ip),
           now.static_ip.empty() ? now.listen : now.static_ip};
 }
 
 msg::ha_state state_at_start(const settings& options) {
   auto state =
       cluster::ha_state_store(cluster::real_files(), options.base_root).peek().value_or(msg::ha_state());
-  follow_own_name(state);
+  const auto host = cluster::host_facts::collect();
+  if (!state.bind_addr.empty() && !host.has_address(net::without_port(state.bind_addr)))
+    cluster::follow_own_name(state, host,
+                             net::resolve_blocking(std::string(net::without_port(state.consensus_addr))));
   prune_overrides(options, state);
   return state;
 }

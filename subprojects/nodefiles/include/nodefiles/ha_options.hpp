@@ -8,6 +8,9 @@
 
 namespace holdfast::cluster {
 
+/// Of --ha-secret. Whoever intercepts a proof of it can test guesses offline.
+inline constexpr std::size_t min_shared_secret_bytes = 20;
+
 /// An option that was set, under the name it was spelled with ("--ha-id" or "RS_HA_ID").
 struct given_option {
   std::string flag; ///< canonical, "--ha-id"

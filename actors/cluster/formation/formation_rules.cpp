@@ -1,0 +1,195 @@
+#include "actors/cluster/formation/formation_rules.hpp"
+
+#include "crypto/digest.hpp"
+#include "nodefiles/address_choice.hpp"
+
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <cassert>
+
+namespace holdfast::cluster {
+
+namespace {
+
+formation_step wait_because(std::string cause) {
+  return {formation_step::action::wait, std::move(cause)};
+}
+
+std::vector<const resolved_peer*> matching_entries(const std::vector<resolved_peer>& peers,
+                                                   const own_address_options& own, const host_facts& host) {
+  const auto select = [&](const auto& matches) {
+    std::vector<const resolved_peer*> out;
+    for (const auto& one : peers) {
+      if (one.entry.port == own.api_port && matches(one))
+        out.push_back(&one);
+    }
+    return out;
+  };
+  if (const auto advertised = net::parse_host_port(own.advertise, own.api_port))
+    return select([&](const resolved_peer& one) { return one.entry.address == advertised->address; });
+  auto exact = select([&](const resolved_peer& one) { return std::ranges::count(one.ips, own.bind_ip) > 0; });
+  if (!exact.empty() || net::is_loopback(own.bind_ip)) // every host has all of 127.0.0.0/8
+    return exact;
+  return select([&](const resolved_peer& one) {
+    return std::ranges::any_of(
+        one.ips, [&](const std::string& ip) { return ip != own.cluster_ip && host.has_address(ip); });
+  });
+}
+
+/// `entry` is null for a host that is not listed.
+msg::result<std::string> choose_bind_ip(const std::vector<resolved_peer>& peers, const resolved_peer* entry,
+                                        const own_address_options& own, const host_facts& host) {
+  if (!own.bind_ip.empty())
+    return own.bind_ip;
+  // Hosts with both IP versions must all choose the same one.
+  const std::string family = net::is_ip(own.cluster_ip) ? own.cluster_ip : "0.0.0.0";
+  const auto rank = [&family](const std::string& ip) {
+    return std::pair(net::is_loopback(ip), !net::same_family(ip, family));
+  };
+  std::vector<std::string> local;
+  std::vector<std::string> neighbors;
+  for (const auto& one : peers) {
+    for (const auto& ip : one.ips) {
+      if (&one != entry)
+        neighbors.push_back(ip);
+      else if (host.has_address(ip))
+        local.push_back(ip);
+    }
+  }
+  std::ranges::stable_sort(local, {}, rank);
+  std::ranges::stable_sort(neighbors, {}, rank);
+  // Debian's /etc/hosts maps the host's own name to 127.0.1.1, at which no other host reaches it.
+  if (!local.empty() && (!net::is_loopback(local.front()) || net::is_ip(entry->entry.address)))
+    return local.front();
+  const auto neighbor = !neighbors.empty()           ? neighbors.front()
+                        : net::is_ip(own.cluster_ip) ? own.cluster_ip
+                                                     : std::string();
+  return choose_address(host, "", neighbor, {own.cluster_ip});
+}
+
+formation_step plan_join(const msg::peer_status& own, const std::vector<const polled_peer*>& members) {
+  const auto& first = *members.front();
+  if (own.stage != peer_stage::empty)
+    return wait_because("This node holds data, and " + first.peer +
+                        " is a member of a cluster. To replace the data with the cluster's, run holdfast ha "
+                        "join TOKEN --yes here. To continue with this data, stop and reset the members");
+  std::string active_url;
+  for (const auto* one : members) {
+    if (one->response->cluster_id != first.response->cluster_id)
+      return wait_because(first.peer + " and " + one->peer +
+                          " are members of different clusters: correct RS_HA_PEERS, or reset one of them");
+    if (active_url.empty() || one->response->active)
+      active_url = one->response->active_url;
+  }
+  if (active_url.empty())
+    return wait_because(first.peer +
+                        " is a member of a cluster without a quorum: start its other members, or "
+                        "stop its daemon and run holdfast ha recover there if they have lost their data");
+  return {formation_step::action::join, active_url};
+}
+
+/// Empty if this peer does not prevent a new cluster.
+std::string obstacle_to_founding(const msg::peer_status& own, const polled_peer& other) {
+  if (!other.response)
+    return other.peer + " gave no valid response (" + other.response.error() +
+           "), and a new cluster needs every peer: start that host, or remove it from RS_HA_PEERS on all";
+  const auto& status = *other.response;
+  if (status.stage == peer_stage::removed)
+    return other.peer + " holds the data of a cluster that removed it, and no peer is a member: add a member "
+                        "to RS_HA_PEERS, or stop that daemon and run holdfast ha reset there";
+  if (status.stage == peer_stage::paired)
+    return other.peer + " belongs to a pair: convert it with holdfast ha init --force on the active node";
+  if (status.founding || (status.stage != peer_stage::empty && status.stage != peer_stage::has_data))
+    return other.peer + " is " + (status.founding ? "founding the cluster" : status.stage) +
+           ": if that lasts, run holdfast status there";
+  if (status.peer != other.peer)
+    return "The host at " + other.peer + " takes itself for " +
+           (status.peer.empty() ? "none of the peers" : status.peer) + ": check DNS and its RS_HA_ADVERTISE";
+  if (status.settings != own.settings)
+    return other.peer + " has other settings: make RS_HA_PEERS, RS_HA_ADDRESS and RS_HA_ID equal on all "
+                        "peers, and restart those that you change";
+  return {};
+}
+
+} // namespace
+
+msg::result<own_entry> find_own_entry(const std::vector<resolved_peer>& peers, const own_address_options& own,
+                                      const host_facts& host) {
+  const auto matches = matching_entries(peers, own, host);
+  if (matches.size() > 1)
+    return msg::failure(to_string(matches[0]->entry) + " and " + to_string(matches[1]->entry) +
+                        " are both this host: correct RS_HA_PEERS or DNS");
+  // Its own name may only be late in DNS, so the host does not join under its IP address instead.
+  if (matches.empty() && own.advertise.empty())
+    return msg::failure(
+        fmt::format("No peer with the API port {} resolves to an address of {}: check DNS and "
+                    "RS_HA_PEERS, or give this host's name in RS_HA_ADVERTISE",
+                    own.api_port, host.hostname));
+  const auto* entry = matches.empty() ? nullptr : matches.front();
+  const auto ip = choose_bind_ip(peers, entry, own, host);
+  if (!ip)
+    return msg::failure(ip.error() + " (for the daemon, RS_STATIC_IP)");
+  return own_entry{entry != nullptr ? to_string(entry->entry) : "", *ip,
+                   own.advertise.empty() ? entry->entry.address : own.advertise};
+}
+
+std::string formation_digest(std::vector<net::ip_endpoint> peers, const msg::ha_state& state) {
+  std::ranges::sort(peers, {}, [](const net::ip_endpoint& one) { return to_string(one); });
+  auto text = state.virt_addr + "\n" + state.ha_id;
+  for (const auto& one : peers)
+    text += "\n" + to_string(one);
+  return net::sha256_hex(text);
+}
+
+formation_step plan_formation(const msg::peer_status& own, const std::vector<polled_peer>& others) {
+  assert(own.stage == peer_stage::empty || own.stage == peer_stage::has_data);
+  std::vector<const polled_peer*> members;
+  for (const auto& one : others) {
+    if (one.response && one.response->stage == peer_stage::member)
+      members.push_back(&one);
+  }
+  if (!members.empty())
+    return plan_join(own, members);
+  if (own.peer.empty())
+    return wait_because("This host is not in RS_HA_PEERS, and none of those peers responds as a member: run "
+                        "holdfast status on them");
+  std::vector<const msg::peer_status*> hosts{&own};
+  for (const auto& one : others) {
+    if (auto obstacle = obstacle_to_founding(own, one); !obstacle.empty())
+      return wait_because(std::move(obstacle));
+    hosts.push_back(&*one.response);
+  }
+  // Only the founder keeps its data.
+  const auto rank = [](const msg::peer_status* one) {
+    return std::tuple(one->stage != peer_stage::has_data, one->observer, one->peer);
+  };
+  std::ranges::sort(hosts, {}, rank);
+  const auto& founder = *hosts.front();
+  if (hosts.size() > 1 && hosts[1]->stage == peer_stage::has_data)
+    return wait_because(
+        founder.peer + " and " + hosts[1]->peer +
+        " both hold data, and a cluster begins with that of one host: on the other, stop the daemon and run "
+        "holdfast ha reset");
+  if (founder.observer)
+    return wait_because(founder.peer +
+                        " would found the cluster, but is an observer: set RS_HA_OBSERVER=false "
+                        "there, or move its data to another peer");
+  if (&founder != &own)
+    return wait_because(founder.peer + " is to found the cluster: if it does not, run holdfast status there");
+  return {formation_step::action::found, {}};
+}
+
+bool are_polls_equal(const std::vector<polled_peer>& first, const std::vector<polled_peer>& second) {
+  return std::ranges::equal(first, second, [](const polled_peer& before, const polled_peer& after) {
+    return before.response && after.response && *before.response == *after.response;
+  });
+}
+
+bool shows_wiped_member(const msg::peer_status& response, const msg::member_record& member) {
+  // The address tells the member's successor from a host that an outdated DNS record leads to.
+  return response.stage == peer_stage::empty && !response.address.empty() &&
+         net::same_address(response.address, member.consensus_addr);
+}
+
+} // namespace holdfast::cluster
