@@ -12,7 +12,7 @@ chaos_host_lib = static_library('holdfast_chaos_host', 'cluster/holder_watch.cpp
 chaos_host_dep = declare_dependency(link_with: chaos_host_lib, include_directories: root_inc, dependencies: util_dep)
 chaos_exe = executable('holdfast-chaos',
   'client/api.cpp', 'checks/held_files.cpp', 'cluster/cgroup.cpp', 'cluster/child_process.cpp', 'cluster/cluster.cpp', 'faults/disk_faults.cpp', 'faults/file_faults.cpp', 'faults/guard_faults.cpp', 'cluster/link_proxy.cpp', 'main.cpp',
-  'cluster/member_disk.cpp', 'faults/nemesis.cpp', 'cluster/network.cpp', 'cluster/pair.cpp',
+  'cluster/member_disk.cpp', 'faults/nemesis.cpp', 'cluster/network.cpp', 'cluster/pair.cpp', 'cluster/peers.cpp',
   'runner.cpp', 'report/inspections.cpp', 'workload/file_clients.cpp', 'workload/key_registers.cpp', 'workload/samplers.cpp', 'workload/status_sampler.cpp', 'faults/trust_faults.cpp', 'faults/vip_faults.cpp', 'workload/workload.cpp', 'faults/health_faults.cpp',
   'simulation/fingerprint.cpp', 'simulation/sandbox.cpp', 'simulation/scheduler.cpp', 'workload/admin_commands.cpp',
   'workload/administrators.cpp', 'checks/logged_terms.cpp', 'client/etcd_gateway.cpp', 'workload/etcd_clients.cpp',

@@ -120,6 +120,8 @@ private:
     troubles_.insert(troubles_.end(), samplers_.failures().begin(), samplers_.failures().end());
     out_.record.true_clocks = !moves_clocks(what_);
     note_errors();
+    if (const auto founded = what_.cluster.peers ? cluster_.count_foundings() : 1; founded > 1)
+      troubles_.push_back("the peers founded " + std::to_string(founded) + " clusters");
     read_terms(cluster_, first_active_, out_.record);
     for (const auto& failure : {workload_.failure(), file_clients_.failure(), etcd_clients_.failure()}) {
       if (!failure.empty())

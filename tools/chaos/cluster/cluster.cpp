@@ -199,12 +199,12 @@ void cluster::empty_disk(member& one) {
     fs::remove_all(entry.path());
 }
 
-void cluster::start(member& one) {
+void cluster::start(member& one, bool without_disk) {
   const auto& spec = config_.spec;
   launch what;
   what.command = {config_.daemon,
                   "--base-root",
-                  one.root.string(),
+                  one.root.string() + (without_disk ? ".empty" + std::to_string(one.starts) : ""),
                   "--static-ip",
                   one.first_address,
                   "--api-port",
@@ -234,8 +234,8 @@ void cluster::start(member& one) {
     what.command.insert(what.command.end(), {"--boot-port", std::to_string(boot_port_)});
   if (config_.health_checks)
     what.command.insert(what.command.end(), {"--health-check", write_health_check(one)});
-  if (spec.standby) {
-    const auto more = pair_options(one);
+  if (spec.standby || spec.peers) {
+    const auto more = spec.standby ? pair_options(one) : peer_options(one);
     what.command.insert(what.command.end(), more.begin(), more.end());
   }
   what.output = one.log.string();
@@ -371,6 +371,8 @@ asio::awaitable<std::string> cluster::enrol(member& one) {
 asio::awaitable<void> cluster::form() {
   if (config_.spec.standby)
     co_return co_await form_pair();
+  if (config_.spec.peers)
+    co_return co_await form_from_peers();
   for (auto& one : members_)
     start(*one);
   for (std::size_t i = 0; i < members_.size(); ++i) {

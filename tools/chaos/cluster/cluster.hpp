@@ -91,7 +91,11 @@ public:
 
   /// Starts the members and enrols them, or has them follow the first one. Throws missing_ability too.
   asio::awaitable<void> form();
-  void start(member& one);
+  /// With `without_disk`, this start uses a new directory as the base root.
+  void start(member& one, bool without_disk = false);
+  [[nodiscard]] bool forms_itself() const { return config_.spec.peers; }
+  /// How many clusters the members' logs report to have founded.
+  [[nodiscard]] std::size_t count_foundings() const;
   /// A new member with a disk of its own, started and enrolled.
   asio::awaitable<std::string> add();
   asio::awaitable<std::string> enrol(member& one);
@@ -163,6 +167,8 @@ private:
   asio::awaitable<void> found(member& one);
   asio::awaitable<void> form_pair();
   [[nodiscard]] std::vector<std::string> pair_options(const member& one) const;
+  asio::awaitable<void> form_from_peers();
+  [[nodiscard]] std::vector<std::string> peer_options(const member& one) const;
   asio::awaitable<std::string> id_of(member& one);
   [[nodiscard]] std::string consensus_address(const member& one) const;
 

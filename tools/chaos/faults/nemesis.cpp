@@ -38,7 +38,7 @@ bool may_end_an_active(action_kind what) {
 
 bool ends_process(action_kind what) {
   using enum action_kind;
-  static constexpr action_kind all[] = {kill, term, restart, power_cut, remove, replace, wipe, forget};
+  static constexpr action_kind all[] = {kill, term, restart, power_cut, remove, replace, wipe, forget, start_empty};
   return std::find(std::begin(all), std::end(all), what) != std::end(all);
 }
 
@@ -269,7 +269,17 @@ asio::awaitable<std::string> nemesis::act_on(const action& what, member& one) {
     if (why.empty())
       why = co_await cluster_.add();
     break;
+  case start_empty:
+    cluster_.start(one, true);
+    break;
   case wipe:
+    if (cluster_.forms_itself()) {
+      one.process.kill_and_wait();
+      cluster_.empty_disk(one);
+      one.id.clear();
+      cluster_.start(one);
+      break;
+    }
     why = co_await cluster_.remove(one);
     if (!why.empty())
       break;

@@ -39,6 +39,7 @@ struct cluster_spec {
   bool several_ips = false; ///< also network::extra_ips
   bool etcd = false;        ///< the members serve the etcd protocol
   bool boot = false;        ///< the members serve the boot port
+  bool peers = false;       ///< the members form their cluster from identical settings
 };
 
 /// Operations on registers; the shares are relative weights.
@@ -168,6 +169,7 @@ enum class action_kind : std::uint8_t {
   fail_check,
   mend_check,
   stall,
+  start_empty,
 };
 
 struct action {

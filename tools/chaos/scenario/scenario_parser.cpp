@@ -109,6 +109,8 @@ private:
     const bool waits = one.kind == step_kind::until && one.condition == condition_kind::in_sync;
     if (!c.standby && (waits || (one.kind == step_kind::act && moves)))
       refuse(one.line, "'cluster standby …' for 'promote', 'yield' and 'in-sync'");
+    if (!c.peers && one.kind == step_kind::act && one.act.what == action_kind::start_empty)
+      refuse(one.line, "'cluster peers …' for 'start-empty'");
     if (c.standby && std::ranges::count(one.swarm.faults, "member") > 0)
       refuse(one.line, "no fault 'member': nobody joins or leaves 'cluster standby'");
     if (c.standby && c.place == place_kind::loopback && acts({one}, is_network_fault))
@@ -159,9 +161,11 @@ private:
   void take_cluster(line_reader& words) {
     auto& c = out_.cluster;
     while (!words.done()) {
-      const auto what = words.take_one_of("standby|members|observers|place|address|disk|log-limit|unsafe");
+      const auto what = words.take_one_of("standby|members|observers|place|address|disk|log-limit|unsafe|peers");
       if (what == "standby")
         c.standby = true;
+      else if (what == "peers")
+        c.peers = true;
       else if (what == "members")
         c.members = words.take_number(1, 7);
       else if (what == "observers")
@@ -185,6 +189,8 @@ private:
     }
     if (c.observers >= c.members)
       words.fail_at_last("fewer observers than members");
+    if (c.peers && (c.standby || c.several_ips))
+      words.fail_at_last("'peers' without 'standby' and 'address several'");
   }
 
   void take_disk(line_reader& words) {

@@ -55,6 +55,8 @@ constexpr auto table = std::to_array<action_word>({
     {"remove", remove, "WHO", false, "remove it from the cluster and stop it"},
     {"replace", replace, "WHO", false, "remove it, then add a new one"},
     {"wipe", wipe, "WHO", false, "stop, remove, empty its disk, start and enroll it again"},
+    {"start-empty", start_empty, "WHO", false,
+     "start it once on an empty directory, as if its disk were not mounted (cluster peers)"},
     {"forget", forget, "WHO", false,
      "kill it, delete its log and identity, start it: its settings still call it a member"},
     {"transfer", transfer, "", false, "planned hand-over"},
