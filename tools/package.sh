@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Makes the Debian packages holdfastd, holdfast and holdfast-chaos and a relocatable tarball from this tree, and prints their paths.
+# Makes the Debian packages holdfastd, holdfast and holdfast-chaos, a relocatable tarball and a container image, and prints their paths.
 #
 #   ./tools/package.sh [--from BUILD] [--revision N] [FOLDER]
 #
@@ -66,8 +66,10 @@ END
   echo "package.sh: no packages were made; the whole output is in $out/package.log" >&2
   exit 1
 }
-"$tree/tools/package/tarball.sh" "$tree/debian" "$work/holdfast-$version-$revision-$distribution-$(dpkg --print-architecture)"
-for package in "$work"/*.deb "$work"/*.tar.gz; do
+name=holdfast-$version-$revision-$distribution-$(dpkg --print-architecture)
+"$tree/tools/package/tarball.sh" "$tree/debian" "$work/$name"
+"$tree/tools/package/image.sh" "$work/$name.tar.gz" "$work/$name.image.tar"
+for package in "$work"/*.deb "$work"/*.tar.gz "$work"/*.image.tar; do
   mv "$package" "$out/"
   echo "$out/$(basename "$package")"
 done

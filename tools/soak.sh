@@ -175,6 +175,7 @@ run_part() {
       step python3 tests/soak/alerts.py rules "$chaos"
       step python3 tests/soak/alerts.py load "$daemon" 12
       step python3 tests/package/one_command.py "$build"
+      step python3 tests/package/unattended.py "$build"
       step python3 tests/package/installed.py "$build" ;;
     pairs)
       step python3 tests/soak/pairs.py "$daemon" "$cli"

@@ -93,7 +93,7 @@ AREAS = {
     "tools/holdfastd/crash": "monitoring/crash_reports",
     "tools/holdfastd/etcd": "etcd/",
     "tools/holdfastd/log": "monitoring/log_reader monitoring/monitoring",
-    "tools/package": "services/examples services/first_boot monitoring/alert_rules",
+    "tools/package": "services/examples services/first_boot monitoring/alert_rules package/container",
     "tools/pch": "",
     "tools/version": "",
 }

@@ -40,9 +40,9 @@ def make_packages(build, folder):
     """Revisions 1 and 2."""
     def make(name, revision):
         paths = output_of([ROOT / "tools/package.sh", "--from", build, "--revision", revision, folder / name]).splitlines()
-        return [pathlib.Path(path) for path in paths if path.endswith((".deb", ".tar.gz"))]
+        return [pathlib.Path(path) for path in paths if path.endswith((".deb", ".tar.gz", ".image.tar"))]
     first, again = make("1", "1"), make("again", "1")
-    expect(len(first) == 4 and [path.read_bytes() for path in first] == [path.read_bytes() for path in again],
+    expect(len(first) == 5 and [path.read_bytes() for path in first] == [path.read_bytes() for path in again],
            "the same tree gave other packages the second time")
     for path in again:
         path.unlink()

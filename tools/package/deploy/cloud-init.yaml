@@ -1,0 +1,25 @@
+#cloud-config
+# The same user data for every member, on Debian 12 or 13. Replace the names, the address, the URL and the two secrets; the
+# daemon refuses the placeholders. The manual's page start/unattended.md explains each setting.
+write_files:
+  - path: /etc/credstore/holdfast-secret
+    permissions: "0600"
+    content: SECRET # openssl rand -hex 32
+  - path: /etc/credstore/holdfast-password
+    permissions: "0600"
+    content: PW # of the user rocketskates
+  # A drop-in applies from the daemon's first start, and leaves the package's own files alone.
+  - path: /etc/systemd/system/holdfastd.service.d/cluster.conf
+    content: |
+      [Service]
+      LoadCredential=secret:/etc/credstore/holdfast-secret
+      LoadCredential=password:/etc/credstore/holdfast-password
+      Environment=RS_HA_PEERS=server-1.example.org,server-2.example.org,server-3.example.org
+      Environment=RS_HA_ADDRESS=10.0.0.9/24
+      Environment=RS_HA_SECRET_FILE=%d/secret
+      Environment=RS_ADMIN_PASSWORD_FILE=%d/password
+packages: [ca-certificates, curl]
+runcmd:
+  - curl -fsS --retry 10 --retry-all-errors --output-dir /var/tmp -O 'https://packages.example.org/{holdfastd,holdfast}_0.5.0-1_amd64.deb'
+  - apt-get install -y /var/tmp/holdfastd_0.5.0-1_amd64.deb /var/tmp/holdfast_0.5.0-1_amd64.deb
+  - systemctl enable --now holdfast-backup.timer
