@@ -2,6 +2,7 @@
 
 #include "raft/timing.hpp"
 #include "util/ip_text.hpp"
+#include "util/paths.hpp"
 #include "util/values.hpp"
 
 #include <algorithm>
@@ -27,6 +28,8 @@ template <auto Field>
 std::string take_path(settings& into, const std::string& value) {
   if (value.empty() || value.find('\0') != std::string::npos)
     return "a path";
+  if (!util::remote_path_error(value).empty())
+    return "a local path instead of a URL or REMOTE:PATH (put ./ before a name with a colon)";
   into.*Field = value;
   return {};
 }
