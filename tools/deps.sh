@@ -22,7 +22,7 @@ guest_packages=(qemu-system-x86 ipxe-qemu ovmf 'debian-installer-12-netboot-amd6
 test_packages=(iptables iputils-arping tcpdump strace jq
   openssl ca-certificates e2fsprogs mount attr procps libfuse3-dev tmux libarchive-tools genisoimage
   etcd-server etcd-client python3-grpcio python3-protobuf python3-h2
-  "${service_packages[@]}" haproxy busybox)
+  "${service_packages[@]}" haproxy busybox rclone)
 gate_packages=("${test_packages[@]}" clang libclang-rt-dev clang-format clang-tidy shellcheck mypy python3-venv
   python3-selenium 'chromium | chromium-browser' 'chromium-driver | chromium-chromedriver')
 soak_packages=("${guest_packages[@]}"

@@ -12,6 +12,7 @@
 #include "actors/api/system/open_routes.hpp"
 #include "actors/api/system/readiness.hpp"
 #include "actors/protocol/health_json.hpp"
+#include "actors/api/system/backup_job_routes.hpp"
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/inspection/actor_state.hpp"
 #include "actors/runtime/inspection/task_list.hpp"
@@ -84,6 +85,7 @@ api_instance::api_instance(instance_parts parts)
   add_trust_routes(router_, system_);
   add_standby_routes(router_, system_);
   add_backup_routes(router_, system_);
+  add_backup_job_routes(router_, system_);
   add_key_routes(router_, key_expiry_);
   add_system_routes(router_, system_);
   add_console_routes(router_, console_);
@@ -95,6 +97,7 @@ api_instance::api_instance(instance_parts parts)
   auto here = [this](std::shared_ptr<net::http_exchange> exchange) {
     return router_.handle(std::move(exchange));
   };
+  parts_.forwarding.cluster_token = [this] { return system_.node.ha_state()->token; };
   forwarder_ = std::make_shared<request_forwarder>(parts_.forwarding, auth_, std::move(here));
   relay_.emplace(events_, *forwarder_, shared_);
   // Events that are no changes of objects come from the active alone: a stream that stayed would miss them.
@@ -206,7 +209,8 @@ std::optional<error_body> api_instance::refusal_of(serving::decision how, const 
   // A standby serves the events of its own log and asks the active node for a backup's position, but cannot name an upload.
   if (serving::follows_in_pair(own) && moves_content(head) && !only_reads(head))
     how = decision::redirect;
-  else if (how == decision::redirect && (opens_events(head) || head.path == "/api/v3/system/backup/position"))
+  else if (how == decision::redirect && (opens_events(head) || head.path == "/api/v3/system/backup/position" ||
+                                         head.path == "/api/v3/system/backup/report"))
     how = decision::serve;
   if (how == decision::serve || how == decision::ask_active)
     return std::nullopt;
@@ -231,6 +235,8 @@ awaitable<msg::api_report> api_instance::report() {
   const auto read = co_await shared_.store.read(msg::consistency::local);
   if (read.view)
     report_key_quota(*read.view);
+  if (read.view && shared_.node.store->phase() == msg::store_phase::ready)
+    report_backup_jobs(*read.view, static_cast<std::uint64_t>(shared_.now().ms));
   out.reads = shared_.writes.reads();
   out.write_times = shared_.writes.times().take();
   out.connections = system_.node.http().open;
@@ -311,9 +317,9 @@ awaitable<void> api_instance::rest(std::chrono::milliseconds span) {
 
 namespace {
 
-/// A standby forwards no requests, so it sends this GET itself, with the client's credentials. Only the status is returned.
-awaitable<net::http_response> get_from_pair(member_dialler& members, const first_loop_services& shared,
-                                            const net::http_head& for_whom, std::string target) {
+/// A standby forwards no requests, so it sends this one itself, with the client's credentials. Only the status is returned.
+awaitable<net::http_response> send_to_pair(member_dialler& members, const first_loop_services& shared,
+                                           const net::http_head& for_whom, inner_request inner) {
   constexpr std::size_t largest_response = 4096;
   const auto loop = co_await boost::asio::this_coro::executor;
   net::http_response out;
@@ -323,11 +329,14 @@ awaitable<net::http_response> get_from_pair(member_dialler& members, const first
     co_return out;
   const auto active =
       std::ranges::find(view->known, shared.node.place->get()->active_id, &msg::routed_member::consensus_id);
-  const auto url = active == view->known.end() ? std::nullopt : members.prepare(loop, *view, *active, target);
+  const auto url = active == view->known.end() ? std::nullopt : members.prepare(loop, *view, *active, inner.target);
   if (!url)
     co_return out;
   net::client_request request;
-  request.target = std::move(target);
+  request.method = inner.method;
+  request.target = inner.target;
+  request.body = inner.body;
+  request.headers.emplace_back("content-type", "application/json");
   request.headers.emplace_back("authorization", std::string(for_whom.header("authorization")));
   const auto where = *url;
   const auto got = co_await members.client().send(where, request, std::chrono::seconds(5), largest_response);
@@ -345,9 +354,10 @@ awaitable<net::http_response> api_instance::ask_active(const net::http_head& for
   using namespace std::chrono_literals;
   constexpr auto patience = 30s;
   const auto self = shared_from_this();
-  // A backup from a standby needs the active node to compact its log.
-  if (serving::follows_in_pair(shared_.node.role()) && request.target == "/api/v3/system/standby/stream")
-    co_return co_await get_from_pair(console_.members, shared_, for_whom, request.target);
+  // A backup from a standby needs the active node to compact its log and to store its report.
+  if (serving::follows_in_pair(shared_.node.role()) &&
+      (request.target == "/api/v3/system/standby/stream" || request.target == "/api/v3/system/backup/report"))
+    co_return co_await send_to_pair(console_.members, shared_, for_whom, request);
   const auto end = runtime::clock::now() + patience;
   for (;;) {
     const auto exchange = std::make_shared<inner_exchange>(loop_, for_whom, request, shared_.instance);

@@ -68,6 +68,8 @@ private:
       next_measuring_ = now + measure_every;
       measure_syncs();
       measure_host(now);
+      if (config_.check_backups)
+        config_.check_backups();
     }
     look_at_carrier(now);
     look_at_program(now);

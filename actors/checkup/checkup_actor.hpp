@@ -27,6 +27,7 @@ struct checkup_config {
   std::function<std::string()> current_api_ip{}; ///< replaces api_ip if it is set
   std::string services_root = "/";
   std::function<void(const std::vector<msg::service_status>&)> on_services{}; ///< on the actor's thread; may be empty
+  std::function<void()> check_backups{}; ///< once a second on the actor's thread; may block, or be empty
 };
 
 /// Starts it on a thread of its own. Any thread.

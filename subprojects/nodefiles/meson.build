@@ -8,7 +8,7 @@ sources = files('src/address_choice.cpp', 'src/certificate_file.cpp', 'src/damag
   'src/log_backup.cpp', 'src/lone_survivor.cpp', 'src/lost_member.cpp', 'src/member_key.cpp',
   'src/old_backups.cpp', 'src/renumbering.cpp', 'src/service_files.cpp',
   'src/start_count.cpp', 'src/state_file.cpp', 'src/state_repairs.cpp', 'src/tree_backup.cpp',
-  'src/drain_file.cpp', 'src/node_id.cpp', 'src/vip_interface.cpp')
+  'src/backup_timer.cpp', 'src/drain_file.cpp', 'src/node_id.cpp', 'src/vip_interface.cpp')
 needs = [subproject('crypto').get_variable('crypto_dep')]
 lib = static_library('holdfast_nodefiles', sources, include_directories: 'include', dependencies: needs)
 nodefiles_dep = declare_dependency(link_with: lib, include_directories: 'include', dependencies: needs)

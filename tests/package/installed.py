@@ -188,9 +188,7 @@ def upgrade_rolls(site):
 
 
 def one_member_makes_the_backup(site):
-    token = site.holder().ask("users token rocketskates ttl 1y scope system action backup")["Token"]
     for host in site.hosts:
-        host.write("/etc/holdfast/backup.token", token, "600")
         host.write("/etc/holdfast/backup.d/note", '#!/bin/sh\necho "$1" >>/var/cache/holdfast/noted\n', "755")
         host.run("systemctl enable --now holdfast-backup.timer")
     for _ in range(2):
@@ -198,7 +196,28 @@ def one_member_makes_the_backup(site):
             host.run("systemctl start holdfast-backup.service || { journalctl -u holdfast-backup.service -n 12 -o cat; false; }")
     noted = [host.run("cat /var/cache/holdfast/noted 2>/dev/null", check=False).split() for host in site.hosts]
     expect(sum(map(bool, noted)) == 1 and max(noted)[:2] == ["/var/backups/holdfast"] * 2, f"the hooks ran so: {noted}")
-    site.hosts[noted.index(max(noted))].run("holdfast backup verify /var/backups/holdfast")
+    named = site.hosts[noted.index(max(noted))]
+    named.run("holdfast backup verify /var/backups/holdfast")
+
+    def start_with(drop_in, saying=""):
+        named.write("/run/systemd/system/holdfast-backup.service.d/test.conf", drop_in)
+        named.run("systemctl daemon-reload; systemctl reset-failed; systemctl start holdfast-backup.service", check=not saying)
+
+        def reported():
+            report = named.run("holdfast doctor", check=False)
+            return "backup-failed" in report and saying in report if saying else "backup-failed" not in report
+        wait_for(reported, DEADLINE, f"the finding after {drop_in}", step=0.5)
+    with_token = ("[Service]\nExecStart=\n"  # as the manual of 0.4.0 has it
+                  "ExecStart=/usr/bin/holdfast backup run /var/backups/holdfast --once --if-named --token-file %d/token --keep 30d\n")
+    start_with(with_token, "holds no token")
+    token = site.holder().ask("users token rocketskates ttl 1y scope system action backup")["Token"]
+    named.write("/etc/holdfast/backup.token", token, "600")
+    start_with(with_token)
+    start_with("[Service]\nExecStartPre=/bin/sleep 60\nTimeoutStartSec=1\n", "timeout")
+    start_with("")
+    named.write("/run/systemd/system/broken-disk.service", "[Service]\nType=oneshot\nExecStart=/bin/false\n")
+    start_with("[Unit]\nRequires=broken-disk.service\nAfter=broken-disk.service\n", "could not start")
+    start_with("")
 
 
 def wipe(site):

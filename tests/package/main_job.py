@@ -71,9 +71,7 @@ def survive_kill(rig, hosts, iso_digest):
 
 
 def run_backup_unit(hosts):
-    token = hosts[0].ask(f"users token {USER} ttl 1y scope system action backup")["Token"]
     for host in hosts:
-        host.write("/etc/holdfast/backup.token", token, "600")
         host.run("systemctl enable holdfast-backup.timer")
 
     def saved_by(host):

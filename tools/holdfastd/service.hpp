@@ -108,6 +108,7 @@ private:
     std::vector<std::string> renew_for; ///< the names of a new one; empty: none is needed
     msg::api_ca_record issuer;          ///< of the new one; empty: it is self-signed
     bool separate;                      ///< see needs_separate_certificate()
+    std::string cluster_certificate;    ///< local clients get it behind a load balancer; the node's if there is none
     bool operator==(const access_facts&) const = default;
   };
   /// Before the loops run, so that the files exist when the first request is served.

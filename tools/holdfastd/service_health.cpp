@@ -1,5 +1,6 @@
 // What consensus is told about this member's health, and by whom: the supervisor, the actor checkup, the probe of the listener.
 #include "actors/checkup/checkup_actor.hpp"
+#include "nodefiles/backup_timer.hpp"
 #include "service.hpp"
 #include "store/virtual_ip.hpp"
 #include "tools/holdfastd/fatal_exit.hpp"
@@ -7,6 +8,8 @@
 #include "tools/holdfastd/start/node_facts.hpp"
 #include "tools/holdfastd/start/stored_addresses.hpp"
 #include "util/ip_text.hpp"
+#include "util/log_line.hpp"
+#include "util/wall_clock.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -67,6 +70,12 @@ node::child_group service::checkup_child(std::vector<std::chrono::steady_clock::
     checkup::checkup_config config;
     config.on_services = [serves = serves_dhcp_](const std::vector<msg::service_status>& all) {
       *serves = std::ranges::any_of(all, [](const auto& one) { return one.name == "dhcp" && one.state != "stopped"; });
+    };
+    config.check_backups = [root = with_.layout.root, system = settings_.services_root, known = cluster_snapshot_] {
+      const auto timer = cluster::check_backup_timer(root, system, known->get()->health.backup_age_s,
+                                                     static_cast<std::uint64_t>(msg::wall_ms() / 1000));
+      msg::log_line("backup_timer_failed").track(timer.failed);
+      msg::log_line("backup_timer_overdue").track(timer.overdue);
     };
     config.consensus = group_.consensus();
     config.syncs = group_.syncs();

@@ -7,19 +7,42 @@
 
 namespace holdfast::api {
 
+namespace {
+
+/// With --listen, a local client connects to that address and has it as its source.
+bool comes_from_this_host(const net::http_head& head) {
+  const auto client = net::without_port(head.peer);
+  return net::is_loopback(client) || net::same_ip(client, head.local_ip);
+}
+
+} // namespace
+
 const std::string& owner_token() {
   static const std::string token = "hfowner1." + net::random_hex(32);
   return token;
 }
 
+const std::string& backup_token() {
+  static const std::string token = "hfbackup1." + net::random_hex(32);
+  return token;
+}
+
+bool is_relayed_backup_call(const net::http_head& head) {
+  // A request for the stream is relayed only by this node itself, to have the log compacted.
+  return (head.path == "/api/v3/system/backup/position" || head.path == "/api/v3/system/backup/report" ||
+          head.path == "/api/v3/system/standby/stream") &&
+         net::same_secret(head.header("authorization"), "Bearer " + backup_token()) &&
+         comes_from_this_host(head);
+}
+
 identity_ptr owner_identity(const net::http_head& head, std::string_view token, std::string_view instance) {
-  if (!net::same_secret(token, owner_token()) || (!head.peer_node.empty() && head.peer_node != instance))
+  const bool owner = net::same_secret(token, owner_token());
+  if (!(owner || net::same_secret(token, backup_token())) ||
+      (!head.peer_node.empty() && head.peer_node != instance) || !comes_from_this_host(head))
     return nullptr;
-  // With --listen, a local client connects to that address and has it as its source.
-  const auto client = net::without_port(head.peer);
-  if (!net::is_loopback(client) && !net::same_ip(client, head.local_ip))
-    return nullptr;
-  return std::make_shared<const user_identity>(std::string(owner_name), all_claims(), restriction{});
+  return std::make_shared<const user_identity>(
+      std::string(owner ? owner_name : backup_account_name),
+      owner ? all_claims() : std::vector{make_claim("system", "backup", "*")}, restriction{});
 }
 
 } // namespace holdfast::api

@@ -11,7 +11,13 @@ namespace holdfast::api {
 
 /// Random for each process, so that a copy of the base root holds no valid token. Secret.
 [[nodiscard]] const std::string& owner_token();
-/// A superuser if `token` is the owner's and the request comes directly from this host; otherwise null.
+/// The same for this host's backup timer, whose hooks may read it. It has only the permission system:backup.
+[[nodiscard]] const std::string& backup_token();
+inline constexpr std::string_view backup_account_name = "node/backup";
+/// True for a request with that token which the active member must handle. That member does not know the token.
+[[nodiscard]] bool is_relayed_backup_call(const net::http_head& head);
+
+/// The identity of either token if the request comes directly from this host; otherwise null.
 /// `instance` marks the requests that this API makes itself for a client, such as the commit of an upload.
 [[nodiscard]] identity_ptr owner_identity(const net::http_head& head, std::string_view token,
                                           std::string_view instance);

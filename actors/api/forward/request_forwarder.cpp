@@ -1,5 +1,6 @@
 #include "actors/api/forward/request_forwarder.hpp"
 
+#include "actors/api/access/owner_token.hpp"
 #include "actors/api/http/request_audit.hpp"
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/inspection/waits.hpp"
@@ -353,6 +354,10 @@ net::client_request request_forwarder::make_request(const kept_ptr& exchange, bo
   request.method = head.method_name;
   request.target = head.target;
   request.headers = forwarded_request_headers(head);
+  if (config_.cluster_token && is_relayed_backup_call(head)) {
+    std::erase_if(request.headers, [](const auto& header) { return header.first == "authorization"; });
+    request.headers.emplace_back("authorization", "Bearer " + config_.cluster_token());
+  }
   request.cancel = std::make_shared<net::client_cancel>();
   const auto watch = [exchange, cancel = request.cancel] {
     exchange->on_gone([cancel] { cancel->cancel(); });

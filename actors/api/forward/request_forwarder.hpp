@@ -38,6 +38,8 @@ struct forwarder_config {
   /// Hears, again and again, the raft id of an active member that is heard and has answered no call for as long as `patience`, and
   /// an empty one when that is over. May be null.
   std::function<void(const std::string& active)> on_unreached;
+  /// The token that all members accept. It stands in for backup_token() at the active member. May be null.
+  std::function<std::string()> cluster_token{};
 };
 
 class request_forwarder : public std::enable_shared_from_this<request_forwarder> {

@@ -1,5 +1,6 @@
 // system/standby and what lies below it: the state of a synchronous pair, and the stream of the log. Every node answers for
 // itself. Requirements: PRE-03, SYN-05.
+#include "actors/api/access/owner_token.hpp"
 #include "actors/api/access/standby_access.hpp"
 #include "actors/api/events/object_stream.hpp"
 #include "actors/api/http/first_loop.hpp"
@@ -90,7 +91,8 @@ awaitable<void> admit_to_log(request_context& ctx, system_services& with) {
   if (standby)
     co_return;
   co_await log_in(ctx, with);
-  if (ctx.who->superuser())
+  // The node's own backup account belongs to the daemon's user, who can read unsealed secrets on disk anyway.
+  if (ctx.who->superuser() || ctx.who->name() == backup_account_name)
     co_return;
   ctx.require("system", "backup", "");
   const auto view = co_await stored_view(ctx);

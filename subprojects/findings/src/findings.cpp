@@ -109,7 +109,7 @@ public:
     look_at_versions();
     look_at_gate();
     look_at_installed();
-    look_at_backup();
+    examine_backups(members_, out_);
     look_at_recovery_key();
     look_at_password();
     look_at_job_logs();
@@ -276,16 +276,6 @@ private:
                    "no recovery key is set: a restore from backup would lose " + lost,
                    "run `holdfast backup key FILE`, and store that file away from the servers");
     }
-  }
-
-  /// A cluster whose timer never made a backup tells no age (B-11).
-  void look_at_backup() {
-    std::uint64_t age_s = 0;
-    for (const auto& member : members_)
-      age_s = std::max(age_s, member.health.backup_age_s.value_or(0));
-    if (age_s >= 2 * day_s)
-      add("backup-old", severity::warning, "", fmt::format("the last backup is {} days old", age_s / day_s),
-          "check `systemctl status holdfast-backup` and that its timer is enabled on all members");
   }
 
   void look_at_password() {

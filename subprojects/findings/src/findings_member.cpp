@@ -217,6 +217,8 @@ private:
         continue; // the faults name the actor, and end when it recovers
       if (event.starts_with("key_quota_") || event.starts_with("etcd_quota_"))
         continue; // a finding of the whole cluster
+      if (event.starts_with("backup_timer_") || event.starts_with("backup_job_"))
+        continue; // see examine_backups()
       if (event == "clock_skew")
         continue; // see examine_clocks()
       if (event == "daemon_crashed")

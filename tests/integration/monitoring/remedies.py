@@ -354,6 +354,19 @@ def test_services(place, operator):
     operator.sees_end(other, "service-missing")
 
 
+def test_backups(place, operator):
+    clock = Clock(CLOCK_SHIFT, place.path)
+    node = place.node().start(wrapper=clock.wrapper)
+    for words in ("--if-named", "--max-age 1h --name nightly"):
+        done = operator.shell(node, f"holdfast backup run {place.path}/backup --once {words} --hooks {place.path}/none")
+        expect(done.returncode == 0, done.stderr)
+    clock.set(3)
+    operator.run(node, *operator.sees(node, "backup-missing"), NAME="nightly")
+    operator.sees_end(node, "backup-missing")
+    operator.run(node, *operator.sees(node, "backup-old"))
+    operator.sees_end(node, "backup-old")
+
+
 def test_space(place, operator):
     node = place.node(extra=["--memory-budget", "1MiB", "--drp-id", "small"]).start()
     node.client().call("PUT", "kv/large", bytes(650_000), OCTETS)
@@ -381,7 +394,8 @@ if __name__ == "__main__":
         LAST_RELEASE = None
     chosen = sys.argv[4:]
     tests = [test for test in (test_members_lost, test_removed, test_key_and_files, test_one_node, test_job_logs, test_upgrade_forgotten,
-                               test_upgrade_waits, test_pair, test_services, test_space) if not chosen or test.__name__ in chosen]
+                               test_upgrade_waits, test_pair, test_services, test_backups, test_space)
+             if not chosen or test.__name__ in chosen]
     with concurrent.futures.ThreadPoolExecutor(sized(3, len(tests))) as pool:  # they mostly wait
         failed = [test.__name__ for test, passed in zip(tests, pool.map(run_alone, tests)) if not passed]
     expect(not failed, f"failed: {failed}")

@@ -5,6 +5,7 @@
 #include "tools/holdfast/client/document.hpp"
 #include "tools/holdfast/client/running_digest.hpp"
 #include "util/json_text.hpp"
+#include "util/paths.hpp"
 
 #include <fmt/format.h>
 
@@ -62,6 +63,12 @@ std::string record_without_digest(const backup_record& record) {
 }
 
 } // namespace
+
+void require_local_directory(const std::string& path) {
+  if (const auto error = util::remote_path_error(path); !error.empty())
+    throw failure{error + ". Backups are copied to and from other sites with a tool such as rclone: see "
+                          "operate/backup.md in the manual"};
+}
 
 std::string with_checksum(std::string object) {
   running_digest digest;

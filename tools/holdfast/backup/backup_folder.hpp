@@ -7,6 +7,7 @@
 //   content/ab/<64 hex>  files and ISOs by SHA-256; <64 hex>.gone: the server deleted it before it was copied
 //   content/checked      empty; its mtime is the end of the last complete backup
 //   keys/000001.json     secrets encrypted for the recovery key (recovery_keys.hpp)
+//   name, previous/      see backup_archive.hpp
 //
 // A run is never truncated. A new one begins after `most_generations` compactions of the source's log, after a gap, after
 // corruption, and when the source's history diverges. Runs with one history form a branch and may overlap. The branch with the
@@ -31,6 +32,22 @@ namespace holdfast::cli {
 struct folder_failure : failure {
   using failure::failure;
 };
+
+/// Another `backup run` holds the folder's lock.
+struct folder_in_use : folder_failure {
+  using folder_failure::folder_failure;
+};
+/// The folder holds the backup of another cluster than the source's.
+struct foreign_backup : folder_failure {
+  using folder_failure::folder_failure;
+};
+/// The same, and it was not archived because the source has no data.
+struct empty_source : folder_failure {
+  using folder_failure::folder_failure;
+};
+
+/// Throws failure for a URL or another remote location (util::remote_path_error).
+void require_local_directory(const std::string& path);
 
 /// A log without a hole.
 struct backup_run {

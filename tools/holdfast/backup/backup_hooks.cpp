@@ -1,5 +1,6 @@
 #include "tools/holdfast/backup/backup_hooks.hpp"
 
+#include "tools/holdfast/backup/backup_archive.hpp"
 #include "tools/holdfast/client/document.hpp"
 #include "util/process.hpp"
 
@@ -18,8 +19,14 @@ namespace {
 
 /// How it failed; empty: it did not.
 std::string run_backup_hook(std::string program, std::string folder, bool output_to_stderr) {
+  constexpr std::string_view name_variable = "HOLDFAST_BACKUP_NAME=";
+  std::vector<std::string> variables{std::string(name_variable) + backup_name(folder)};
+  for (char** inherited = environ; *inherited != nullptr; ++inherited) {
+    if (!std::string_view(*inherited).starts_with(name_variable))
+      variables.emplace_back(*inherited);
+  }
   util::process_options hook{.arguments = {std::move(program), std::move(folder)},
-                             .environment = std::nullopt};
+                             .environment = std::move(variables)};
   hook.streams.fill(util::inherited_stream);
   if (output_to_stderr)
     hook.streams[STDOUT_FILENO] = STDERR_FILENO;

@@ -8,7 +8,7 @@ namespace holdfast::cli {
 
 /// Runs the programs in `hooks` one after the other, in the order of their names, each with `folder` as its one argument. Hidden
 /// files, and what editors and dpkg leave (`x~`, `x.dpkg-old`), are passed over; so is a directory that is not there. Blocks.
-/// Throws failure after the last one when any of them failed.
+/// HOLDFAST_BACKUP_NAME holds backup_name(). Throws failure after the last one when any of them failed.
 void run_backup_hooks(const std::string& hooks, const std::string& folder, bool output_to_stderr = false);
 
 } // namespace holdfast::cli

@@ -76,6 +76,7 @@ backup_index load_backup_index(const std::string& folder) {
 }
 
 backup_index require_backup_index(const std::string& folder) {
+  require_local_directory(folder);
   auto out = load_backup_index(folder);
   if (out.record.runs.empty())
     throw failure{folder + " holds no backup: it has neither a valid backup.json nor a readable run in wal/"};

@@ -1,8 +1,10 @@
 #include "tools/holdfast/backup/backup_work.hpp"
 
+#include "tools/holdfast/backup/backup_archive.hpp"
 #include "tools/holdfast/backup/content_copy.hpp"
 #include "tools/holdfast/backup/log_copy.hpp"
 #include "tools/holdfast/backup/recovery_keys.hpp"
+#include "tools/holdfast/client/json_access.hpp"
 #include "tools/holdfast/client/printable.hpp"
 #include "tools/holdfast/client/progress_bar.hpp"
 
@@ -30,6 +32,8 @@ constexpr auto first_wait = std::chrono::seconds(1);
 constexpr auto longest_wait = std::chrono::seconds(15);
 /// --once waits out an election, but does not repeat slow failures.
 constexpr auto patience_of_once = std::chrono::seconds(8);
+/// How long other sources may stay unreachable before one source's refusal of the credentials is final.
+constexpr auto patience_after_refusal = std::chrono::seconds(30);
 constexpr auto confirm_interval = std::chrono::seconds(5);
 constexpr auto lag_limit = std::chrono::seconds(15); ///< without a new entry from a source that is behind
 constexpr auto longest_rescan_wait = std::chrono::minutes(5);
@@ -48,7 +52,7 @@ public:
     if (::flock(handle_, LOCK_EX | LOCK_NB) == 0)
       return;
     ::close(handle_);
-    throw failure{"another holdfast backup run writes into " + folder};
+    throw folder_in_use{"another holdfast backup run writes into " + folder};
   }
   ~folder_lock() { ::close(handle_); }
   folder_lock(const folder_lock&) = delete;
@@ -70,8 +74,8 @@ std::int64_t content_checked_until(const std::string& marker) {
 /// A backup is complete when the log has reached a confirmed position and all content that it names is on disk.
 class backup_runner {
 public:
-  backup_runner(const backup_wish& wish, std::ostream& out)
-      : wish_(wish), out_(out), marker_(wish.folder + "/content/checked"),
+  backup_runner(const backup_wish& wish, std::ostream& out, std::size_t turn)
+      : wish_(wish), out_(out), marker_(wish.folder + "/content/checked"), turn_(turn),
         content_(
             wish.folder, [this] { return wish_.connect(turn_); }, false),
         log_(options()) {
@@ -88,11 +92,17 @@ public:
           return;
       } catch (const folder_failure&) {
         throw;
+      } catch (const credentials_refused& error) {
+        note_refusal(error);
       } catch (const failure& error) {
+        refusals_ = 0;
         note_trouble(error.what());
       }
     }
   }
+
+  /// Identifies the source that was asked last.
+  [[nodiscard]] std::size_t turn() const { return turn_; }
 
 private:
   using clock = std::chrono::steady_clock;
@@ -103,7 +113,8 @@ private:
         content_.want(what);
     };
     const auto store = [this](const msg::blob& what, std::string_view bytes) { content_.store(what, bytes); };
-    return {wish_.folder, wish_.keep, want, [this](const std::string& line) { tell(line); }, store};
+    const auto print = [this](const std::string& line) { tell(line); };
+    return {wish_.folder, wish_.keep, want, print, store, wish_.auto_archive};
   }
 
   void tell(const std::string& line) {
@@ -144,6 +155,7 @@ private:
     scanned_ = false;
     const auto source = probe(turn_);
     confirm(*source);
+    refused_since_.reset();
     log_.expect(position_);
     const auto take = [&](const msg::stream_frame& frame, std::vector<msg::stream_frame>& answers) {
       const auto before = log_.last();
@@ -186,9 +198,13 @@ private:
       rescan_wait_ = std::min<clock::duration>(rescan_wait_ * 2, longest_rescan_wait);
       rescan_at_ = rescan_at_.value_or(clock::now() + rescan_wait_);
       tell("warning: " + missing + "; trying again");
+      incomplete_ = missing;
     } else if (!rescan_at_) {
+      incomplete_.clear();
       complete();
     }
+    if (wish_.report && position_.confirmed)
+      wish_.report(incomplete_);
     if (clock::now() - confirmed_at_ >= confirm_interval)
       confirm(source);
     return true;
@@ -306,6 +322,14 @@ private:
     bar_->at(std::min(done, wanted));
   }
 
+  /// Every source is asked twice, because one that lags may not know a new account yet.
+  void note_refusal(const credentials_refused& error) {
+    refused_since_ = refused_since_.value_or(clock::now());
+    if (++refusals_ >= 2 * wish_.sources || clock::now() - *refused_since_ > patience_after_refusal)
+      throw credentials_refused{error.what()};
+    note_trouble(error.what());
+  }
+
   /// Waits only after every source has failed.
   void note_trouble(const std::string& why) {
     ++turn_;
@@ -316,6 +340,8 @@ private:
       failing_since_ = clock::now();
     if (wish_.once && (rounds >= most_failures_of_once || clock::now() - failing_since_ > patience_of_once))
       throw failure{incomplete_.empty() ? why : incomplete_};
+    if (wish_.report && rounds >= most_failures_of_once) // longer than a failover
+      wish_.report(why);
     const auto wait = std::min<std::chrono::seconds>(first_wait * rounds, longest_wait);
     tell(fmt::format("{}; trying again in {} s", why, wait.count()));
     std::this_thread::sleep_for(wait);
@@ -336,6 +362,8 @@ private:
   std::uint64_t first_unchecked_run_ = 0;
   std::uint64_t log_bytes_ = 0;
   std::size_t failures_ = 0;
+  std::size_t refusals_ = 0; ///< of the credentials, in a row
+  std::optional<clock::time_point> refused_since_;
   std::string incomplete_; ///< names the missing files, which a later connection error would hide
   std::string key_warning_;
   clock::time_point confirmed_at_;
@@ -350,7 +378,24 @@ private:
 
 void run_backup(const backup_wish& wish, std::ostream& out) {
   const folder_lock alone(wish.folder);
-  backup_runner(wish, out)();
+  resume_archiving(wish.folder);
+  for (std::size_t turn = 0;;) {
+    std::optional<backup_runner> runner(std::in_place, wish, out, turn);
+    try {
+      (*runner)();
+      return;
+    } catch (const foreign_backup&) {
+      if (!wish.auto_archive)
+        throw;
+      turn = runner->turn();
+    }
+    runner.reset();
+    // A reinstalled host starts empty, and its operator is about to look for the backup in this folder.
+    if (text(wish.connect(turn)->get("system/consensus/state", {{"lifecycle", "true"}}), "LifeCycle") == "fresh")
+      throw empty_source{"the server has no data yet, so the backup of another cluster stays in " + wish.folder};
+    out << "the server is another cluster, or was restored: the earlier backup is now in "
+        << printable(archive_backup(wish.folder)) << ", and a new one begins" << std::endl;
+  }
 }
 
 } // namespace holdfast::cli

@@ -28,8 +28,11 @@ struct backup_wish {
   std::function<std::unique_ptr<session>(std::size_t turn)> probe{};
   bool allow_stale = false; ///< accept a source that cannot confirm that it is current
   progress_sink show{};
+  bool auto_archive = false; ///< the backup of another cluster is moved aside (backup_archive.hpp)
+  /// Without `once`: called often, with what keeps the backup from being current, or with nothing. May be null.
+  std::function<void(const std::string& error)> report{};
 };
-/// Without `once` it ends only when the folder cannot be written.
+/// Without `once` it ends only when the folder cannot be written or the credentials are refused.
 void run_backup(const backup_wish& wish, std::ostream& out);
 
 /// Every checksum, every base against the log before it, every state hash, every file's digest.

@@ -203,6 +203,8 @@ msg::stream::hello log_copy::hello() {
   out.own = fence ? fence->now.which : record_.epoch;
   if (epochs_restarted())
     out.seen = out.own = {};
+  if (hides_epoch_)
+    out.seen = {};
   out.last = last();
   out.term = log_->last_term().value;
   if (out.last == 0)
@@ -238,6 +240,8 @@ bool log_copy::take(const msg::stream_frame& frame, std::vector<msg::stream_fram
 }
 
 bool log_copy::leave(const msg::stream::bye& bye) {
+  if (bye.code == msg::bye_code::fenced && options_.identify_refuser && !std::exchange(hides_epoch_, true))
+    return end({});
   if (bye.code == msg::bye_code::fenced)
     return end("this server is outdated: another node was promoted after it. Back up from the active node, "
                "or use a new folder");
@@ -266,12 +270,13 @@ bool log_copy::is_same_service(const msg::stream::welcome& source) const {
 }
 
 bool log_copy::greet(const msg::stream::welcome& source) {
+  hides_epoch_ = false;
   if (source.version != msg::stream_version)
     return end("the server uses another version of the log stream: use the holdfast of its version");
   if (!is_same_service(source))
-    throw folder_failure{options_.folder +
+    throw foreign_backup{options_.folder +
                          " holds the backup of another cluster, or of this one before it was restored. "
-                         "Keep that folder, and give this server a new one"};
+                         "Keep that folder, and give this server a new one, or add --auto-archive"};
   if (epochs_restarted()) {
     record_.dissolved = expected_->dissolved;
     record_.epoch = {};

@@ -26,6 +26,8 @@ struct log_copy_options {
   std::function<void(const msg::blob&)> wants;       ///< content that the log names; maybe more than once
   std::function<void(const std::string& line)> tell; ///< for people
   body_handler body{}; ///< small files in new entries, before `wants` names them; may be null
+  /// A server refuses a newer epoch than its own before it says who it is. With this, it is then asked without one.
+  bool identify_refuser = false;
 };
 
 class log_copy {
@@ -94,6 +96,7 @@ private:
   msg::stream::welcome source_;
   bool source_is_behind_ = false;
   bool live_ = false;
+  bool hides_epoch_ = false; ///< until the next welcome
   clock::time_point saved_;
 };
 

@@ -2,6 +2,7 @@
 
 #include "crypto/random.hpp"
 #include "net/tls/api_ca.hpp"
+#include "store/backup_jobs.hpp"
 #include "store/backup_record.hpp"
 #include "store/base_payload.hpp"
 #include "store/certificate_names.hpp"
@@ -20,6 +21,7 @@
 #include "tools/holdfast/client/progress_bar.hpp"
 #include "nodefiles/life_files.hpp"
 #include "util/paths.hpp"
+#include "util/wall_clock.hpp"
 
 #include <raft/codec.hpp>
 #include <wal/log.hpp>
@@ -116,11 +118,28 @@ void forget_key_clients(replay::object_store& store) {
           std::to_string(std::random_device()())}});
 }
 
+/// The restored cluster expects the same backups. Each gets its usual time from now.
+void expect_backups_again(replay::object_store& store, const msg::object_view& before) {
+  const auto now_ms = static_cast<std::uint64_t>(msg::wall_ms());
+  msg::transaction tx;
+  tx.principal = "restore";
+  tx.time = store.state().time;
+  for (const auto& job : msg::read_backup_jobs(before))
+    tx.mutations.push_back({std::string(msg::cluster_prefix), job.key(),
+                            json::encode(msg::backup_job{job.name, job.max_age_s, now_ms})});
+  if (msg::read_backup_record(before).named_ms != 0)
+    tx.mutations.push_back({std::string(msg::cluster_prefix), std::string(msg::backup_key),
+                            to_json(msg::backup_record{"", now_ms})});
+  if (!tx.mutations.empty())
+    store.apply(store.applied_index() + 1, std::move(tx));
+}
+
 /// The state as a node finds it that has just cut its log.
 replay::snapshot_ptr lone_state(const replayed_log& log, const recovered_secrets& secrets) {
   replay::object_store store;
   store.load(log.state->state());
   forget_cluster(store);
+  expect_backups_again(store, *log.state);
   forget_key_clients(store);
   forget_unpacked_isos(store);
   msg::transaction recover;

@@ -29,7 +29,7 @@ source_position request_position(session& server, bool local) {
   ask.path = "system/backup/position";
   if (local)
     ask.parameters = {{"consistency", "local"}};
-  const auto response = server.call_any(std::move(ask));
+  const auto response = call_for_backup(server, std::move(ask));
   if (response.status == http_status::not_found)
     return position_from_peers(server, local);
   if (response.status == http_status::service_unavailable)
@@ -50,6 +50,27 @@ source_position request_position(session& server, bool local) {
 }
 
 } // namespace
+
+reply call_for_backup(session& server, request what) {
+  reply response;
+  try {
+    response = server.call_any(std::move(what));
+  } catch (const failure& error) {
+    if (server.password_refused())
+      throw credentials_refused{error.what()};
+    throw;
+  }
+  if (response.status != http_status::unauthorized && response.status != http_status::forbidden)
+    return response;
+  if (cause_of(response) != error_cause::invalid_token)
+    throw credentials_refused{server.endpoint() + ": " + error_text(response) +
+                              ". The backup's account needs the permission system:backup"};
+  if (server.config().token.empty()) // the next session logs in again
+    return response;
+  throw credentials_refused{server.endpoint() + " refused the backup's token (" + error_text(response) +
+                            "). It has expired, or was revoked by a change of its user's password or by a "
+                            "restore: create a new one with holdfast users token"};
+}
 
 source_position ask_position(session& server, bool allow_stale) {
   try {

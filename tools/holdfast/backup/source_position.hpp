@@ -19,6 +19,14 @@ struct source_position {
   std::string secrets; ///< JSON for recovery_keys.hpp; empty: not reported
 };
 
+/// Repeating the request will not help.
+struct credentials_refused : failure {
+  using failure::failure;
+};
+
+/// As session::call_any(), but throws credentials_refused with the likely cause.
+[[nodiscard]] reply call_for_backup(session& server, request what);
+
 /// Throws failure if the server cannot confirm its position, unless `allow_stale` is set.
 [[nodiscard]] source_position ask_position(session& server, bool allow_stale);
 

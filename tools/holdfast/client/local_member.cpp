@@ -2,6 +2,7 @@
 
 #include "net/http/http_client.hpp"
 #include "net/tls/signature.hpp"
+#include "nodefiles/backup_timer.hpp"
 #include "nodefiles/certificate_file.hpp"
 #include "nodefiles/ha_state_store.hpp"
 #include "nodefiles/local_access.hpp"
@@ -21,8 +22,10 @@ local_member read_local_member(const std::string& base_root, const std::string& 
   auto& files = cluster::real_files();
   const auto state = cluster::ha_state_store(files, base_root).peek();
   const auto owner = cluster::load_owner_credential(base_root);
-  if (!state && owner.token.empty())
-    return {};
+  if (!state && owner.token.empty()) { // the backup's unit sees no other file
+    const auto shown = cluster::load_backup_account(base_root).fingerprints;
+    return {"", "", {shown.begin(), shown.end()}};
+  }
   // A pair has a cluster token too, from the first contact of its nodes.
   const bool shares_token =
       state && !state->roots.empty() && (state->consensus_enabled || msg::synchronous(*state));

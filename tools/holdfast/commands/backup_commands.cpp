@@ -1,12 +1,14 @@
-// backup run, verify, list and key; restore (B-11).
-#include "tools/holdfast/backup/backup_hooks.hpp"
-#include "tools/holdfast/backup/backup_work.hpp"
+// backup run, verify, list, key, jobs and forget; restore (B-11).
+#include "nodefiles/backup_timer.hpp"
+#include "store/backup_jobs.hpp"
+#include "tools/holdfast/backup/backup_archive.hpp"
+#include "tools/holdfast/backup/backup_job.hpp"
+#include "tools/holdfast/backup/moment.hpp"
 #include "tools/holdfast/backup/recovery_keys.hpp"
 #include "tools/holdfast/client/json_access.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/output/command_output.hpp"
 #include "util/json_text.hpp"
-#include "util/text_input.hpp"
 #include "util/values.hpp"
 
 #include <chrono>
@@ -19,100 +21,133 @@ namespace holdfast::cli {
 
 namespace {
 
+constexpr const char* default_backup_hooks = "/etc/holdfast/backup.d";
+
 struct run_words {
-  std::string folder;
+  backup_job_options job;
   std::vector<std::string> from;
-  std::string token_file;
   std::string keep;
-  bool once = false;
-  bool if_named = false;
-  bool allow_stale = false;
-  std::string hooks = "/etc/holdfast/backup.d";
+  std::string max_age;
 };
 
-/// The first server is the member on this host, whose turn it may be.
-void run_if_named(const backup_wish& wish, const std::string& hooks, std::ostream& out, bool as_json) {
-  const std::string path = "system/consensus/backup";
-  const document turn = wish.connect(0)->send("POST", path, "{}");
-  if (!flag(turn, "Named")) {
-    const auto other = text(turn, "Member");
-    out << (other.empty() ? "a passive member, whose timer must run too," : other)
-        << " makes the backups; nothing to do here\n";
-    return;
+/// Returns a warning, or an empty string.
+std::string read_backup_periods(run_words& words, const context& c) {
+  const auto keep = words.keep.empty() ? c.env("RS_BACKUP_KEEP") : words.keep;
+  const auto max_age = words.max_age.empty() ? c.env("RS_BACKUP_MAX_AGE") : words.max_age;
+  if (!max_age.empty()) {
+    const auto span = util::parse_duration(max_age, {});
+    if (!span || *span < std::chrono::seconds(1) || util::trim(max_age).ends_with('M'))
+      throw failure{"--max-age must be at least a second and have a unit, such as 5m or 26h, not " + max_age};
+    words.job.max_age = std::chrono::duration_cast<std::chrono::seconds>(*span);
   }
-  run_backup(wish, out);
-  static_cast<void>(wish.connect(0)->send("POST", path, R"({"Made":true})"));
-  out.flush(); // before the hooks write
-  run_backup_hooks(hooks, wish.folder, as_json);
+  if (util::trim(keep).ends_with('M'))
+    throw failure{"--keep " + keep + " is ambiguous: write mo for months or m for minutes"};
+  const std::chrono::milliseconds period(keep.empty() ? 0 : duration_ms(keep));
+  if (period.count() > 0 && period < std::chrono::hours(1) && !util::parse_duration(keep, {}))
+    return "warning: --keep " + keep + " needs a unit, such as " + keep + "d. Nothing is deleted\n";
+  words.job.wish.keep = period;
+  return {};
 }
 
-void start_backup(const run_words& words, context& c) {
-  auto config = c.config;
-  config.read_locally = false; // a local read would confirm nothing
-  if (!words.token_file.empty())
-    config.token = util::trim(util::decode_secret(read_bytes(words.token_file), words.token_file));
-  if (!words.token_file.empty() && config.token.empty()) // a session would try the default password
-    throw failure{words.token_file + " holds no token: create one with holdfast users token"};
-  const auto servers = words.from.empty() ? config.endpoints : words.from;
-  if (servers.empty())
-    throw failure{"no server given: use --from"};
-  backup_wish wish;
-  wish.folder = words.folder;
-  wish.once = words.once;
-  if (util::trim(words.keep).ends_with('M'))
-    throw failure{"--keep " + words.keep + " is ambiguous: write mo for months or m for minutes"};
-  if (!words.keep.empty())
-    wish.keep = std::chrono::milliseconds(duration_ms(words.keep));
-  wish.connect = [config, servers, make = c.make_transport](std::size_t turn) {
-    auto one = config;
-    one.endpoints = {servers[turn % servers.size()]};
-    return std::make_unique<session>(std::move(one), make());
-  };
-  wish.probe = [config, servers, make = c.make_transport](std::size_t turn) {
-    auto one = config;
-    one.endpoints = {servers[turn % servers.size()]};
-    one.time_limit = std::chrono::seconds(15);
-    return std::make_unique<session>(std::move(one), make());
-  };
-  wish.sources = servers.size();
-  wish.allow_stale = words.allow_stale;
-  wish.show = config.person.show;
-  const bool as_json = c.config.output.wants_json();
+void start_backup(run_words words, context& c) {
+  auto& job = words.job;
+  job.config = c.config;
+  if (!words.from.empty())
+    job.config.endpoints = words.from;
+  job.make_transport = c.make_transport;
+  job.wish.show = c.config.person.show;
+  job.hooks_to_stderr = c.config.output.wants_json();
+  if (job.hooks.empty() && job.if_named)
+    job.hooks = default_backup_hooks;
   std::optional<json_message_lines> lines;
-  std::ostream out(as_json && !words.once ? &lines.emplace(c.result_stream()) : c.out->rdbuf());
-  if (wish.keep.count() > 0 && wish.keep < std::chrono::hours(1) && !util::parse_duration(words.keep, {})) {
-    out << "warning: --keep " << words.keep << " needs a unit, such as " << words.keep
-        << "d. Nothing is deleted\n";
-    wish.keep = {};
+  std::ostream out(job.hooks_to_stderr && !job.wish.once ? &lines.emplace(c.result_stream()) : c.out->rdbuf());
+  const auto tell_daemon = [&](const std::string& error) {
+    const auto unsaved = job.if_named ? cluster::save_backup_outcome(c.config.base_root, error) : "";
+    if (!unsaved.empty())
+      c.warnings()(unsaved);
+  };
+  try {
+    out << read_backup_periods(words, c);
+    run_backup_job(job, out);
+  } catch (const std::exception& error) {
+    tell_daemon(error.what());
+    throw;
   }
-  if (words.if_named)
-    run_if_named(wish, words.hooks, out, as_json);
-  else
-    run_backup(wish, out);
+  tell_daemon("");
 }
 
 void add_run(CLI::App& group, context& c) {
   auto w = std::make_shared<run_words>();
+  auto& job = w->job;
   auto* run =
       group.add_subcommand("run", "copy the cluster's log and files into a folder, as they are written");
-  run->add_option("dir", w->folder, "the backup folder; an existing backup is continued")->required();
-  run->add_option("--from", w->from,
-                  "URL of a member; repeat it to name fallbacks for an unreachable or stale member");
-  run->add_option("--token-file", w->token_file, "a file with a token that has the permission system:backup");
-  auto* once =
-      run->add_flag("--once", w->once, "exit when the backup is complete, instead of running continuously");
+  run->add_option("dir", job.wish.folder, "the backup folder; an existing backup is continued")->required();
+  auto* from =
+      run->add_option("--from", w->from,
+                      "URL of a member; repeat it to name fallbacks for an unreachable or stale member");
+  run->add_option("--token-file", job.token_file,
+                  "a file with a token that has the permission system:backup");
+  run->add_flag("--builtin-account", job.builtin_account,
+                "use this host's node and its own backup account; --token-file then serves only a node of 0.4.0")
+      ->excludes(from);
+  auto* once = run->add_flag("--once", job.wish.once,
+                             "exit when the backup is complete, instead of running continuously");
   auto* named =
-      run->add_flag("--if-named", w->if_named,
+      run->add_flag("--if-named", job.if_named,
                     "for a timer on every member: run only on the member that the cluster has designated");
   named->needs(once);
-  run->add_option("--hooks", w->hooks,
-                  "run the programs in this folder after a complete backup; default: " + w->hooks)
-      ->needs(named);
-  run->add_option("--keep", w->keep, "retention period, for example 30d; default: keep everything");
-  run->add_flag("--allow-stale", w->allow_stale,
+  run->add_option("--hooks", job.hooks,
+                  std::string("run the programs in this folder after a complete backup; with --if-named: ") +
+                      default_backup_hooks)
+      ->needs(once);
+  run->add_option("--keep", w->keep,
+                  "retention period, for example 30d (RS_BACKUP_KEEP); default: keep everything");
+  run->add_flag("--auto-archive", job.wish.auto_archive,
+                "move the backup of another cluster, as after a restore, to DIR/previous and start a new one");
+  run->add_option("--max-age", w->max_age,
+                  "raise a finding if this backup does not succeed again in time, for example 26h "
+                  "(RS_BACKUP_MAX_AGE); default: 90s without --once");
+  run->add_option("--name", job.name, "name of this backup in findings; default: HOST:DIR")->excludes(named);
+  run->add_flag("--allow-stale", job.wish.allow_stale,
                 "accept a source that cannot confirm it is current, such as a member without quorum")
       ->excludes(named);
   run->callback([w, &c] { start_backup(*w, c); });
+}
+
+void add_backup_jobs(CLI::App& group, context& c) {
+  group.add_subcommand("jobs", "show the backups that the cluster expects")->callback([&c] {
+    const auto jobs = json::decode<std::vector<msg::backup_job>>(to_compact(c.server().get("system/backup/jobs")));
+    std::vector<std::string> rows;
+    for (const auto& job : jobs.value_or(std::vector<msg::backup_job>{}))
+      rows.push_back(msg::json_object()
+                         .text("Name", job.name)
+                         .text("LastSuccess", job.made_ms == 0 ? "" : moment_text(job.made_ms))
+                         .number("MaxAgeS", job.max_age_s)
+                         .text("Error", job.error)
+                         .take());
+    if (c.config.output.print_fields.empty())
+      c.config.output.print_fields = {"Name", "LastSuccess", "MaxAgeS", "Error"};
+    c.print(parse_json(msg::json_list(rows), "the list of backups"));
+  });
+  auto name = std::make_shared<std::string>();
+  auto* forget = group.add_subcommand("forget", "stop expecting a backup that was retired; deletes no data");
+  forget->add_option("name", *name, "as holdfast backup jobs shows it")->required();
+  forget->callback([name, &c] {
+    request remove;
+    remove.method = "DELETE";
+    remove.path = "system/backup/jobs";
+    remove.parameters = {{"name", *name}};
+    c.server().call(std::move(remove));
+    if (const auto error = *name == msg::timer_job ? cluster::save_backup_outcome(c.config.base_root, "") : "";
+        !error.empty())
+      c.warnings()(error);
+    *c.out << "The backup " << *name << " is no longer expected, unless it runs again.\n";
+  });
+}
+
+void mention_archive(const std::string& folder, const context& c) {
+  if (const auto hint = archive_hint(folder); !hint.empty())
+    c.warnings()(hint);
 }
 
 void add_recovery_key(CLI::App& group, context& c) {
@@ -123,6 +158,7 @@ void add_recovery_key(CLI::App& group, context& c) {
                   "the private key; created if it does not exist. --force replaces a different key")
       ->required();
   key->callback([file, &c] {
+    require_local_directory(*file);
     static_cast<void>(c.server().endpoint()); // log in first, so that a mistake leaves no unused key behind
     const auto body = msg::json_object().text("PublicKey", make_recovery_key(*file)).take();
     static_cast<void>(c.server().send("PUT", "system/backup/key", body));
@@ -153,6 +189,8 @@ void add_restore(CLI::App& app, context& c) {
     w->wish.to = read_target(w->to);
     w->wish.to.branch = w->branch;
     w->wish.show = c.config.person.show;
+    require_local_directory(w->wish.base_root);
+    mention_archive(w->wish.folder, c);
     restore_backup(w->wish, *c.out);
   });
 }
@@ -174,9 +212,11 @@ void add_backup_commands(CLI::App& app, context& c) {
     if (c.config.output.print_fields.empty())
       c.config.output.print_fields = {"Branch",   "State",  "From",       "To",
                                       "FromTime", "ToTime", "Restorable", "Missing"};
+    mention_archive(*folder, c);
     c.print(list_backup(*folder));
   });
   add_recovery_key(*group, c);
+  add_backup_jobs(*group, c);
   add_restore(app, c);
 }
 

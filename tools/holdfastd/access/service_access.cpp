@@ -3,6 +3,7 @@
 #include "crypto/certificate_memory.hpp"
 #include "net/tls/api_ca.hpp"
 #include "net/tls/signature.hpp"
+#include "nodefiles/backup_timer.hpp"
 #include "nodefiles/local_access.hpp"
 #include "store/certificate_names.hpp"
 #include "tools/holdfastd/access/node_certificate.hpp"
@@ -29,7 +30,8 @@ service::access_facts service::current_access() const {
           .certificate = certificates_->own().cert,
           .renew_for = {},
           .issuer = {},
-          .separate = false};
+          .separate = false,
+          .cluster_certificate = certificates_->current().cert};
 }
 
 net::public_certificates service::public_certificates() const {
@@ -184,8 +186,12 @@ void service::update_access(const access_facts& facts, const net::pem_pair& serv
   generated_certificates_.set(load_generated_certificates(settings_));
   node_ca_.set(load_node_ca(settings_, next ? *next : served));
   const auto fingerprint = net::pem_fingerprint(next ? next->cert : served.cert);
-  const auto error =
+  auto error =
       cluster::save_local_access(with_.layout.root, facts.api_url, {api::owner_token(), fingerprint});
+  if (error.empty())
+    error = cluster::save_backup_account(
+        with_.layout.root,
+        {api::backup_token(), {fingerprint, net::pem_fingerprint(facts.cluster_certificate)}});
   if (next && context) {
     boost::asio::post(loop_.context(), [this, pair = *next, context, previous = served.cert] {
       if (certificates_->own().cert == previous) // otherwise an operator has just installed one

@@ -31,6 +31,7 @@ void examine_vip(const std::vector<examined_member>& members, std::vector<findin
 /// Roots, certificates, keys. `now_s`: seconds since the Unix epoch.
 void examine_trust(const std::vector<examined_member>& members, std::uint64_t now_s,
                    std::vector<finding>& out);
+void examine_backups(const std::vector<examined_member>& members, std::vector<finding>& out);
 void examine_files(const std::vector<examined_member>& members, std::vector<finding>& out);
 void examine_services(const std::vector<examined_member>& members, std::vector<finding>& out);
 void examine_space(const std::vector<examined_member>& members, std::vector<finding>& out);

@@ -37,6 +37,8 @@ inline constexpr rule rule_table[] = {
     {"gate-open"},
     {"upgrade-waits", an_election},
     {"backup-old"},
+    {"backup-failed"},
+    {"backup-missing"},
     {"no-recovery-key"},
     {"timing-mixed"},
     {"api-port-mixed"},
