@@ -217,8 +217,8 @@ std::string take_peers(settings& into, const std::string& value) {
 }
 
 std::string take_shared_secret(settings& into, const std::string& value) {
-  into.ha_secret = value;
-  return value.size() >= cluster::min_shared_secret_bytes
+  into.ha_secret = util::trim(value);
+  return into.ha_secret.size() >= cluster::min_shared_secret_bytes
              ? ""
              : "at least 20 characters long; openssl rand -hex 32 makes a good one";
 }

@@ -124,7 +124,9 @@ awaitable<std::string> formation::find_self() {
                           config_.api_port, std::string(net::without_prefix(state.virt_addr))};
   for (const auto& option : {config_.listen_ip, config_.static_ip}) {
     // The package sets 127.0.0.1 only to keep a new node off the network.
-    if (own.bind_ip.empty() && option != "127.0.0.1" && here.host.has_address(option))
+    const bool meant = option != "127.0.0.1" ||
+                       std::ranges::count(config_.formation.peers, option, &net::ip_endpoint::address) > 0;
+    if (own.bind_ip.empty() && meant && here.host.has_address(option))
       own.bind_ip = option;
   }
   const auto found = find_own_entry(peers, own, here.host);

@@ -7,6 +7,7 @@
 #include "nodefiles/ha_options.hpp"
 #include "util/json_fields.hpp"
 #include "util/text_input.hpp"
+#include "util/values.hpp"
 
 #include <fmt/format.h>
 
@@ -37,7 +38,7 @@ awaitable<std::string> peer_exchange::load_secret() {
   const auto read = std::make_shared<std::string>();
   auto work = [read, path = config_.formation.secret_file]() -> io_error {
     try {
-      *read = util::decode_secret(util::read_file(path, max_secret_file_bytes), path);
+      *read = util::trim(util::decode_secret(util::read_file(path, max_secret_file_bytes), path));
     } catch (const util::input_error& error) {
       return error.what();
     }

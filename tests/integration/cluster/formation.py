@@ -181,7 +181,7 @@ def wrong_settings(site):
     two.waits("secret-2 is too short")
     two.put_file("secret-2", SECRET.upper())
     one.waits("server-2.test:8092", "another shared secret")
-    two.put_file("secret-2", SECRET)
+    two.put_file("secret-2", f"\ufeff{SECRET} \t")
     one.waits("server-3.test:8092 has other settings")
     expect(foundings(site) == 0, "a cluster was founded")
     three.kill()
