@@ -92,7 +92,8 @@ class Container:
         return ["env", "-i", *map("=".join, variables.items()), sys.executable, __file__, "--enter", self.project.root, config["User"],
                 config["WorkingDir"], *words]
 
-    def start(self):
+    def start(self, entrypoint=(), mounts=()):
+        """`mounts` are pairs of a path outside and a directory inside."""
         root, folder = self.project.root, self.project.place.path
         if not self.volume.exists():  # a new volume is a copy of the image's directory
             sh(f"cp -a {root}{self.mount_point} {self.volume}")
@@ -101,11 +102,13 @@ class Container:
                  f"mount --bind {folder}/hosts {root}/etc/hosts", f"mount --bind {self.volume} {root}{self.mount_point}",
                  *(f"mount -t tmpfs tmpfs {root}{path}" for path in self.service["tmpfs"]),
                  *(f"mount --bind -o ro {folder}/{COMPOSE['secrets'][name]['file']} {root}/run/secrets/{name}"
-                   for name in self.service["secrets"]), 'exec "$@"']
+                   for name in self.service["secrets"]),
+                 *(f"mount --bind -o ro {source} {root}{target}" for source, target in mounts), 'exec "$@"']
         with self.node.log_path.open("ab") as log:
             self.node.process = subprocess.Popen(
                 ["nsenter", f"--net=/run/netns/{self.project.rig.ns(self.k)}", "unshare", "--mount", "--uts", "--ipc", "--pid", "--fork",
-                 "--kill-child", "sh", "-ec", "\n".join(steps), "sh", *self.command(self.project.config["Entrypoint"])], stdout=log, stderr=log)
+                 "--kill-child", "sh", "-ec", "\n".join(steps), "sh", *self.command(entrypoint or self.project.config["Entrypoint"])],
+                stdout=log, stderr=log)
 
     def pid(self):
         """Of its PID 1, as seen from outside."""
@@ -203,13 +206,31 @@ def replaces_a_lost_volume(project):
     expect_all_data(project)
 
 
+def restores_into_a_volume(project):
+    source, restoring = project.containers[:2]
+    source.ask("backup key /tmp/recovery.key")
+    source.ask("backup run /tmp/backup --once")
+    saved = project.place.path / "saved"
+    sh(f"cp -a /proc/{source.pid()}/root/tmp/. {saved}")
+    for one in project.containers:
+        one.stop()
+        shutil.rmtree(one.volume)
+    restoring.start(["holdfast", "restore", "/tmp/backup", "--base-root", restoring.mount_point, "--recovery-key", "/tmp/recovery.key"],
+                    [(saved, "/tmp")])
+    expect(restoring.node.process.wait(DEADLINE) == 0, restoring.node.log_text()[-1000:])
+    for one in project.containers:
+        one.start()
+    project.wait_healthy()
+    expect_all_data(project)
+
+
 def main():
     if sys.argv[1] == "--enter":
         enter(*sys.argv[2:5], sys.argv[5:])
     os.umask(0o022)
     with Rig() as rig, Workplace(None) as place:
         project = Project(rig, place, make_image(*sys.argv[1:], place.path) if len(sys.argv) == 3 else sys.argv[1])
-        run_tests([forms_unprivileged, returns_with_other_addresses, replaces_a_lost_volume], project)
+        run_tests([forms_unprivileged, returns_with_other_addresses, replaces_a_lost_volume, restores_into_a_volume], project)
 
 
 if __name__ == "__main__":

@@ -28,7 +28,8 @@ PATH = FOLDER / "it's a script"
 
 def route(requests):
     for line in requests:
-        sh(f"ip route replace {line}")
+        if "/32 " in line:
+            sh(f"ip route replace {line}")
 
 
 def script_findings(server):
