@@ -103,16 +103,6 @@ awaitable<net::http_response> get_consensus_active(request_context&, system_serv
   co_return json_response(json::quoted(status.active_id));
 }
 
-std::string with_ca_fingerprint(std::string peers, const std::string& ca) {
-  json::document rows;
-  if (ca.empty() || !msg::parse_value(peers, rows, msg::call_depth))
-    return peers;
-  const auto fingerprint = net::read_once(ca, net::read_certificate).info().fingerprint;
-  for (auto& row : rows.GetArray())
-    json::set_member(row, "CAFingerprint", json::make_text(fingerprint, rows.GetAllocator()), rows.GetAllocator());
-  return json::compact(rows);
-}
-
 awaitable<net::http_response> get_peers(request_context&, system_services& with) {
   auto status = co_await status_of(with);
   // While consensus does not respond here, clients need the other members most. Their state is unknown.
@@ -135,7 +125,10 @@ awaitable<net::http_response> get_peers(request_context&, system_services& with)
       row.consensus_addr = state->consensus_addr;
     }
   }
-  co_return json_response(with_ca_fingerprint(peers_json(*with.node.ha_state(), status), with.certificates().ca));
+  auto response = json_response(peers_json(*with.node.ha_state(), status));
+  if (const auto ca = with.certificates().ca; !ca.empty())
+    response.headers.emplace_back("X-Holdfast-CA", net::read_once(ca, net::read_certificate).info().fingerprint);
+  co_return response;
 }
 
 awaitable<net::http_response> get_state(request_context& ctx, system_services& with) {

@@ -23,6 +23,26 @@ std::int64_t unix_s() {
   return msg::wall_ms() / 1000;
 }
 
+/// The members in a response to system/consensus/peers, each with the fingerprint of the API CA for learn_members().
+document members_with_ca(const reply& peers) {
+  auto rows = parse_json(peers.body, "the members");
+  const auto ca = peers.header("x-holdfast-ca");
+  if (ca.empty() || !rows.IsArray())
+    return rows;
+  for (auto& row : rows.GetArray()) {
+    if (row.IsObject())
+      json::set_member(row, "CAFingerprint", json::make_text(ca, rows.GetAllocator()), rows.GetAllocator());
+  }
+  return rows;
+}
+
+/// An open connection still has the certificate that the daemon presented before a renewal.
+void reread_local_member(local_member& local, const std::string& base_root, const std::string& endpoint) {
+  auto earlier = std::move(local.fingerprints);
+  local = read_local_member(base_root, endpoint);
+  local.fingerprints.merge(earlier);
+}
+
 /// Why the server at `asked` gets nothing from us, or an empty string. `named`: the user has given that address.
 std::string refusal_of(const settings& config, const known_node& known, bool named, const std::string& asked,
                        const std::string& shown, const std::string& authority) {
@@ -49,7 +69,7 @@ std::string session::judge(const std::string& shown, const std::string& authorit
   if (asked_ == home_)
     home_certificate_ = shown;
   if (asked_ == home_ && !local_.fingerprints.empty() && !local_.fingerprints.contains(shown))
-    local_ = read_local_member(settings_.base_root, home_); // the daemon may have renewed its certificate
+    reread_local_member(local_, settings_.base_root, home_); // the daemon may have renewed its certificate
   if (asked_ == home_ && local_.fingerprints.contains(shown) && settings_.fingerprints.empty() &&
       settings_.ca_file.empty())
     return {};
@@ -115,7 +135,7 @@ void session::ask_members(const std::string& shown) {
   decorate(ask);
   try {
     const reply peers = how_->perform(home_, ask);
-    learn(shown, !http_status::is_error(peers.status) ? parse_json(peers.body, "the members") : document{});
+    learn(shown, !http_status::is_error(peers.status) ? members_with_ca(peers) : document{});
   } catch (const failure&) { // a server of another kind; the command goes on
   }
 }
@@ -166,7 +186,7 @@ bool session::vouched_for(const std::string& shown) {
         peers = how_->perform(witness, ask);
       }
       if (!http_status::is_error(peers.status)) {
-        learn("", parse_json(peers.body, "the members"));
+        learn("", members_with_ca(peers));
         return known_.believes(shown);
       }
     } catch (const failure&) { // the next one may answer
@@ -214,13 +234,17 @@ void session::believe(const std::string& fingerprint) {
 }
 
 document session::members() {
-  document peers = get("system/consensus/peers");
+  request ask;
+  ask.path = "system/consensus/peers";
+  const reply answer = call(std::move(ask));
+  document peers = parse_json(answer.body, "the response");
   if (settings_.insecure)
     return peers;
   const auto before = known_.members;
-  learn_members(known_, home_, "", peers);
+  const auto pins = members_with_ca(answer);
+  learn_members(known_, home_, "", pins);
   if (settings_.looks && known_.members != before) // the next look may need them
-    learn("", peers);
+    learn("", pins);
   return peers;
 }
 
@@ -228,7 +252,7 @@ bool session::renew_local_token() {
   if (!settings_.token.empty() || settings_.no_token || !may_use_local_token())
     return false;
   const auto refused = token_;
-  local_ = read_local_member(settings_.base_root, home_);
+  reread_local_member(local_, settings_.base_root, home_);
   if (local_.token == refused) // this member may still accept a token that the active one has revoked
     how_->pause(std::chrono::milliseconds(250));
   if (!try_local_token()) {
