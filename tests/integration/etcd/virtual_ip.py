@@ -21,7 +21,7 @@ def follow_the_address(place, site):
     address = types.SimpleNamespace(address=site.rig.vip, extra=["--etcd-port", PORT])
     first = site.holder()
     etcdctl, client = Etcdctl(place, address, user=f"{USER}:{site.password}"), Grpc.of(address, password=site.password)
-    (place.path / "members.pem").write_text(first.ask("system certs export --members"))
+    (place.path / "members.pem").write_text(first.ask("system certs export"))
     etcdctl.words[etcdctl.words.index("--cacert") + 1] = place.path / "members.pem"
     etcdctl.ok("endpoint", "health", "--cluster")
     start = client.put(b"key", b"first")

@@ -80,6 +80,11 @@ def test_one_file(place, holdfast):
     two.start(wait=False)
     covers(trusted, two)
     two.kill()
+    subprocess.run([holdfast, "ha", "recover", "--base-root", two.root], input=report["HaID"] + "\n", text=True, capture_output=True,
+                   env=cli.variables(two), timeout=DEADLINE, check=True)
+    covers(trusted, two.start())
+    expect(export(cli, two, "recovered").read_text() == trusted.read_text(), "ha recover changed the CA")
+    two.kill()
 
     expect("clients need a new file" in ok(cli, one, "restore", place.path / "backup", "--base-root", place.path / "none", "--dry-run"),
            "the loss of the CA is not reported")

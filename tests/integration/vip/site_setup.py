@@ -8,6 +8,7 @@ import contextlib
 import json
 import os
 import shutil
+import socket
 import ssl
 import sys
 import time
@@ -150,8 +151,20 @@ def killed_at_each_step(site):
     kill_during_join(site, [(victim, step) for victim in site.servers[1::-1] for step in steps])
 
 
+def export_ca(site):
+    return ssl.create_default_context(cadata=site.servers[0].ask("system certs export"))
+
+
+def verifies(context, address, name=None):
+    def handshake():
+        with socket.create_connection((address, 8092), 2) as plain, context.wrap_socket(plain, server_hostname=name or address):
+            return True
+    wait_for(lambda: quietly(handshake), 20, f"the exported CA to verify {name or address}", step=0.2)
+
+
 def member_moves(site):
     site.form()
+    trusted = export_ca(site)
     site.write()
     active = site.holder()
     passive = next(one for one in site.servers if one is not active)
@@ -167,6 +180,7 @@ def member_moves(site):
             expect(server.ask(f"ha renumber {old}={new}")["Stage"] == "member", "the change is not confirmed")
         server.net(f"ip addr del {old}/24 dev c0")
         site.write(new)
+        verifies(trusted, new)
     passive.kill()
     passive.start()
     site.check_whole()
@@ -210,6 +224,7 @@ def names_and_nat(site):
             server.set_names(f"127.0.0.1 localhost\n10.77.0.11 one.test\n{second} two.test\n")
     publish("10.77.0.12")
     site.init()
+    trusted = export_ca(site)
     two.refuses(f"ha join {site.token} --advertise unknown.test", "unknown.test", "does not resolve")
     two.ask(f"ha join {site.token} --advertise two.test")
     three.net("ip addr add 192.168.9.3/32 dev lo")
@@ -231,6 +246,9 @@ def names_and_nat(site):
     one.ask("ha renumber --advertise One.test")
     site.check_whole()
     expect(site.addresses() == ["10.77.0.13:9093", "one.test:8093", "two.test:8093"], site.addresses())
+    for address, name in (("10.77.0.11", "one.test"), ("10.77.0.22", "two.test"), ("10.77.0.22", None), ("10.77.0.13", None),
+                          (site.rig.vip, None)):
+        verifies(trusted, address, name)
 
 
 def several_addresses(site):
