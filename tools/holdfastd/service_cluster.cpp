@@ -35,7 +35,6 @@ cluster::cluster_config service::make_cluster_config() {
   config.shown_state = ha_state_;
   config.cluster_tls = cluster_tls_;
   config.routing = routing_;
-  config.own_fingerprint = [this] { return certificates_->own_fingerprint(); };
   config.place = place_;
   config.api_fingerprint = [this] {
     std::string why;

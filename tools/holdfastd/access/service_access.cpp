@@ -50,6 +50,7 @@ net::public_certificates service::public_certificates() const {
 }
 
 void service::connect_certificates(cluster::cluster_config& config) {
+  config.own_fingerprint = [this] { return certificates_->own_fingerprint(); };
   config.show_api_ca = [this](const msg::api_ca_record& ca, std::vector<std::string> generated) {
     cluster_certificates_ = std::move(generated);
     if (std::exchange(api_ca_, ca) != ca)
