@@ -2724,6 +2724,15 @@ paths:
       responses:
         "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/User"}}}}
         default: {$ref: "#/components/responses/Error"}
+    post:
+      operationId: ensurePassword
+      tags: [users]
+      summary: "The same, but if it is the current password, nothing is changed or revoked."
+      parameters: [{$ref: "#/components/parameters/idempotency"}]
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/NewPassword"}}}}
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {type: object, required: [Changed], properties: {Changed: {type: boolean}}}}}}
+        default: {$ref: "#/components/responses/Error"}
   /api/v3/prefs:
     get:
       operationId: getPreferences

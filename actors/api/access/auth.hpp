@@ -62,6 +62,12 @@ public:
   /// Whether this is the default password, from a client that may not use it.
   [[nodiscard]] bool refuses_default_password(const net::http_head& head, const basic_credential& login) const;
 
+  /// Waits for a turn among the logins. Throws api_error 429 if `from` has just sent wrong passwords.
+  boost::asio::awaitable<bool> check_password(const basic_credential& given, const std::string& hash,
+                                              const login_source& from);
+  /// Logs and throttles it as a failed login.
+  boost::asio::awaitable<void> count_wrong_password(login_source from) { return gate_.failed(std::move(from)); }
+
   /// Users, roles, tenants, passwords or secrets changed, or changes were missed: what was derived from them
   /// is dropped. Verified passwords stay, since they are kept with the hash they matched.
   void forget();
@@ -100,8 +106,6 @@ private:
                                              entry& made);
   boost::asio::awaitable<identity_ptr> bearer(const net::http_head& head, const bearer_credential& given,
                                               entry& made);
-  boost::asio::awaitable<bool> check_password(const basic_credential& given, const std::string& hash,
-                                              const login_source& from);
   boost::asio::awaitable<msg::view_ptr> local_view(const net::http_head& head);
   /// Held while a piece of work is on the worker; letting go wakes the next in line.
   using turn_ptr = std::shared_ptr<void>;

@@ -1,4 +1,5 @@
 #include "actors/api/access/signed_link.hpp"
+#include "actors/api/http/client_address.hpp"
 #include "actors/api/http/first_loop.hpp"
 #include "actors/api/objects/conditions/conditional_write.hpp"
 #include "actors/api/system/system_json.hpp"
@@ -257,35 +258,71 @@ awaitable<std::string> hash_new(request_context& ctx, const std::string& passwor
   co_return hash;
 }
 
-awaitable<net::http_response> put_password(request_context& ctx, system_services& with) {
+struct password_change {
+  basic_credential login;
+  login_source from;
+  std::string hash;
+  bool only_if_different = false;
+  bool guessed_wrong = false; ///< it was compared with the current password, and differs
+};
+
+awaitable<net::http_response> write_password(request_context& ctx, system_services& with, password_change& wanted) {
+  const auto& name = wanted.login.user;
+  for (int attempt = 0; attempt < most_attempts; ++attempt) {
+    const auto view = co_await ctx.view();
+    const auto user = read_user(*view, name);
+    if (!user)
+      throw api_error(not_found(ctx.head().method_name, users_prefix, name));
+    std::string answer;
+    auto change = password_transaction(*view, *user, wanted.hash, *ctx.who, answer);
+    co_await ctx.refuse_overreach(change, *view); // before the comparison, which such a user must not get
+    bool same = false;
+    if (const auto current = read_password_hash(*view, name); wanted.only_if_different && !current.empty()) {
+      same = co_await with.auth.check_password(wanted.login, current, wanted.from);
+      wanted.guessed_wrong = wanted.guessed_wrong || !same;
+    }
+    if (same) // still committed, which proves that it is the current password
+      change.mutations.clear();
+    if (wanted.only_if_different)
+      change.answer.body = answer = msg::json_object().flag("Changed", !same).take();
+    enforce_preconditions(ctx, *view, change);
+    const auto result = co_await ctx.write(std::move(change), view);
+    if (result.status == msg::write_status::conflict)
+      continue;
+    // The change feed does this too, but the client may use its new password before that.
+    if (!same)
+      with.auth.forget();
+    if (result.status == msg::write_status::repeated)
+      co_return json_response(result.answer.body, result.answer.status);
+    co_return json_response(std::move(answer));
+  }
+  throw api_error(unavailable(ctx.head().method_name, "The user keeps changing; try again"));
+}
+
+/// POST keeps a password that is the current one. It is no option of PUT, which earlier releases would ignore.
+awaitable<net::http_response> set_password(request_context& ctx, system_services& with) {
   const std::string name(ctx.param("id"));
   constexpr std::size_t largest_body = 8192;
-  auto view = co_await ctx.view();
+  const auto view = co_await ctx.view();
   const auto known = read_user(*view, name);
   if (!known || ctx.who->hidden(users_prefix, name))
     throw api_error(not_found(ctx.head().method_name, users_prefix, name));
   const restriction unlimited;
   co_await require_rights_of(ctx, *view, *known, unlimited);
   const auto password = read_password(ctx, co_await ctx.json_body(largest_body));
-  const auto hash = co_await hash_new(ctx, password);
-  for (int attempt = 0; attempt < most_attempts; ++attempt) {
-    view = co_await ctx.view();
-    const auto user = read_user(*view, name);
-    if (!user)
-      throw api_error(not_found(ctx.head().method_name, users_prefix, name));
-    std::string answer;
-    auto change = password_transaction(*view, *user, hash, *ctx.who, answer);
-    enforce_preconditions(ctx, *view, change);
-    const auto result = co_await ctx.write(std::move(change), view);
-    if (result.status == msg::write_status::conflict)
-      continue;
-    // The change feed does this too, but the client may use its new password before that.
-    with.auth.forget();
-    if (result.status == msg::write_status::repeated)
-      co_return json_response(result.answer.body, result.answer.status);
-    co_return json_response(std::move(answer));
+  password_change wanted{{name, password}, {std::string(client_of(ctx.head())), name}, ""};
+  wanted.hash = co_await hash_new(ctx, password);
+  wanted.only_if_different = ctx.head().method == net::http_method::post;
+  std::exception_ptr refusal;
+  try {
+    co_return co_await write_password(ctx, with, wanted);
+  } catch (const api_error&) {
+    refusal = std::current_exception();
   }
-  throw api_error(unavailable(ctx.head().method_name, "The user keeps changing; try again"));
+  // A wrong guess normally replaces the password. If the client made the write fail, it could guess again.
+  if (wanted.guessed_wrong)
+    co_await with.auth.count_wrong_password(wanted.from);
+  std::rethrow_exception(refusal);
 }
 
 } // namespace
@@ -297,8 +334,9 @@ void add_user_routes(router& into, system_services& with) {
   into.add(http_method::get, installed_model().agents.name_prefix + "{id}/token",
            admit::right(std::string(installed_model().agents.kind), "token", "id"),
            bind_handler(get_agent_token, with));
-  into.add(http_method::put, "users/{id}/password", admit::right("users", "password", "id"),
-           bind_handler(put_password, with));
+  for (const auto method : {http_method::put, http_method::post})
+    into.add(method, "users/{id}/password", admit::right("users", "password", "id"),
+             bind_handler(set_password, with));
   for (const std::string prefix : {"files", "isos"})
     into.add(net::http_method::get, "system/signurl/" + prefix + "/{path*}",
              admit::part_of_right(prefix, "get"),

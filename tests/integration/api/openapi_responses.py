@@ -121,6 +121,7 @@ def check_objects(call):
     call("releaseMachine", spare, body={})
     call("deleteMachine", spare)
     call("setPassword", "bob", body={"Password": "first word"})
+    call("ensurePassword", "bob", body={"Password": "first word"})
     call("getUserToken", "bob")
     call("createContent", body={"meta": {"Name": "pack"}, "sections": {"profiles": {"packed": {"Name": "packed"}}}})
     call("getContent", "pack")

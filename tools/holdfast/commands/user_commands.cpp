@@ -3,6 +3,7 @@
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/output/names.hpp"
 #include "util/hex.hpp"
+#include "util/http_status.hpp"
 #include "util/unicode.hpp"
 
 #include <fmt/format.h>
@@ -38,17 +39,29 @@ void add_user_commands(CLI::App& group, context& c) {
   struct user_words {
     std::string id;
     std::string password;
+    bool if_changed = false;
   };
   auto p = std::make_shared<user_words>();
   auto* password = group.add_subcommand("password", "set a user's password and revoke the user's tokens");
   password->add_option("id", p->id, "the user's name")->required();
   password->add_option("password", p->password,
                        "the new password; - reads standard input; prompts if omitted");
+  password->add_flag("--if-changed", p->if_changed, "if it is the current password, change and revoke nothing");
   password->callback([p, &c] {
     p->password = password_from(p->password, c.config.person, "New password of " + p->id + ": ", true);
     document body{rapidjson::kObjectType};
     body.AddMember("Password", value{p->password.c_str(), body.GetAllocator()}, body.GetAllocator());
-    c.print(c.server().send("PUT", join("users", join(p->id, "password")), to_compact(body)));
+    request what;
+    what.method = p->if_changed ? "POST" : "PUT";
+    what.path = join("users", join(p->id, "password"));
+    what.body = to_compact(body);
+    const auto response = c.server().call_any(std::move(what));
+    if (p->if_changed && response.status == http_status::method_not_allowed)
+      throw failure{"the active member runs a release without --if-changed; nothing was changed. Upgrade it, or "
+                    "omit the option, which revokes the user's tokens"};
+    if (http_status::is_error(response.status))
+      throw_error(response);
+    c.print(parse_json(response.body, "the response"));
   });
 
   auto h = std::make_shared<user_words>();
