@@ -1,4 +1,4 @@
-// docs/openapi.yaml names every route of the server and no other.
+// docs/openapi.yaml names every route of the server and no other, and the fields of the main kinds.
 #include "tests/unit/api/system_world.hpp"
 
 #include "actors/api/system/openapi_text.hpp"
@@ -53,7 +53,81 @@ std::string any_prefix(const std::string& path) {
   return desc != nullptr && desc->generic ? "{}" + path.substr(end) : path;
 }
 
+/// The OpenAPI type of a field, with that of its elements: "array of string".
+std::string type_of(const field& one) {
+  switch (one.kind) {
+  case field_kind::boolean:
+    return "boolean";
+  case field_kind::integer:
+    return "integer";
+  case field_kind::any:
+    return "";
+  case field_kind::text_list:
+    return "array of string";
+  case field_kind::record_list:
+    return "array of object";
+  case field_kind::text_map:
+    return "object of string";
+  case field_kind::record_map:
+    return "object of object";
+  case field_kind::any_map:
+  case field_kind::record:
+    return "object";
+  default:
+    return "string";
+  }
+}
+
+const json::value& resolved(const json::value& schemas, const json::value& schema) {
+  const auto reference = json::text_at(schema, "$ref");
+  const auto* target = json::member(schemas, reference.substr(reference.rfind('/') + 1));
+  return target != nullptr ? *target : schema;
+}
+
+void check_fields(const json::value& schemas, const json::value& schema, std::span<const field> fields) {
+  const auto& properties = schema["properties"];
+  CHECK(properties.MemberCount() == fields.size());
+  for (const auto& one : fields) {
+    INFO("the field " << one.name);
+    const auto* property = json::member(properties, one.name);
+    REQUIRE(property != nullptr);
+    const auto* described = &resolved(schemas, *property);
+    auto type = json::string_at(*described, "type");
+    if (const auto* element = json::object_at(*described, type == "array" ? "items" : "additionalProperties")) {
+      described = &resolved(schemas, *element);
+      type += " of " + json::string_at(*described, "type");
+    }
+    CHECK(type == type_of(one));
+    if (!one.nested.empty())
+      check_fields(schemas, *described, one.nested);
+  }
+}
+
 } // namespace
+
+TEST_CASE("docs/openapi.yaml has the fields of each kind that has a path of its own") {
+  const auto document = json::parse(openapi_json());
+  REQUIRE(document);
+  const auto& schemas = (*document)["components"]["schemas"];
+  std::size_t checked = 0;
+  for (const auto& desc : all_kinds()) {
+    if (json::member((*document)["paths"], "/api/v3/" + std::string(desc.name)) == nullptr)
+      continue;
+    INFO("the schema " << desc.singular);
+    const auto* schema = json::member(schemas, desc.singular);
+    REQUIRE(schema != nullptr);
+    std::vector<field> fields{{"Meta", field_kind::text_map},    {"Validated", field_kind::boolean},
+                              {"Available", field_kind::boolean}, {"Errors", field_kind::text_list},
+                              {"ReadOnly", field_kind::boolean},  {"Endpoint"},
+                              {"Bundle"}};
+    if (desc.has(partialed))
+      fields.push_back({"Partial", field_kind::boolean});
+    fields.insert(fields.end(), desc.fields.begin(), desc.fields.end());
+    check_fields(schemas, *schema, fields);
+    ++checked;
+  }
+  CHECK(checked >= 17);
+}
 
 TEST_CASE("docs/openapi.yaml holds every route of the server and nothing else") {
   const auto document = json::parse(openapi_json());
@@ -81,6 +155,7 @@ TEST_CASE("docs/openapi.yaml holds every route of the server and nothing else") 
     const auto verb = std::string(word(route->method)) + ' ';
     INFO("the route " << verb << path);
     const bool own = told.contains(verb + path);
+    INFO("add it to docs/openapi.yaml, and run tests/check/openapi.py");
     CHECK((own || told.contains(verb + any_prefix(path))));
     known.insert(verb + (own ? path : any_prefix(path)));
   }
