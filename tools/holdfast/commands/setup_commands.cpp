@@ -38,7 +38,8 @@ std::string shell_word(const std::string& text) {
   return out + "'";
 }
 
-void init_cluster(context& c, const msg::init_cluster& call, const std::vector<std::string>& dns_names) {
+void init_cluster(context& c, const msg::init_cluster& call, const std::vector<std::string>& dns_names,
+                  bool with_token) {
   check_certificate_names(dns_names);
   auto report = c.server().send("POST", "system/consensus/enroll/init", json::encode(call));
   const auto set = [&report](const char* key, const std::string& content) {
@@ -52,7 +53,8 @@ void init_cluster(context& c, const msg::init_cluster& call, const std::vector<s
   const auto script = text(report, "VirtInterfaceScript");
   // The token stays the last word, where scripts look for it.
   const auto options = script.empty() ? "" : "--interface-script " + shell_word(script) + " ";
-  set("JoinCommand", "holdfast ha join " + options + create_join_token(c.server(), "24h"));
+  if (with_token)
+    set("JoinCommand", "holdfast ha join " + options + create_join_token(c.server(), "24h"));
   if (flag(report, "NeedsPassword")) { // last, because it ends this session
     const auto password = net::random_hex(12);
     (void)c.server().send("PUT", "users/rocketskates/password",
@@ -85,7 +87,10 @@ void add_init_command(CLI::App& ha, context& c) {
                    "a name for the cluster's generated certificate; may be repeated")
       ->delimiter(',');
   add_node_options(*command, call->node);
-  command->callback([call, dns_names, &c] { init_cluster(c, *call, *dns_names); });
+  const auto* no_token =
+      command->add_flag("--no-join-token")->description("create no join token, as when it is repeated");
+  command->callback(
+      [call, dns_names, no_token, &c] { init_cluster(c, *call, *dns_names, !no_token->as<bool>()); });
 }
 
 void print_join_tokens(context& c, document response) {
