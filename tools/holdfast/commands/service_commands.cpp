@@ -1,5 +1,6 @@
 // holdfast services and holdfast run.
 #include "tools/holdfast/commands/commands.hpp"
+#include "tools/holdfast/services/service_order.hpp"
 #include "tools/holdfast/services/service_reports.hpp"
 #include "tools/holdfast/services/service_runner.hpp"
 #include "util/json_fields.hpp"
@@ -17,10 +18,33 @@ cluster::service_paths local_service_paths(const context& c) {
   return {std::filesystem::absolute(root.empty() ? "/" : root)};
 }
 
-std::filesystem::path service_file(const context& c, const std::string& name) {
+std::filesystem::path service_path(const context& c, const std::string& name) {
   if (!cluster::is_service_name(name))
     throw failure{"invalid service name '" + name + "': use up to 64 letters, digits, '-' and '_'"};
-  auto file = local_service_paths(c).definition(name);
+  return local_service_paths(c).definition(name);
+}
+
+/// The daemon expects a runner for every NAME.yaml, and moves the active role away if there is none.
+std::filesystem::path disabled_path(const std::filesystem::path& file) {
+  return file.string() + ".disabled";
+}
+
+/// Runs `action` with the file under its new name, and takes the renaming back if that fails.
+void with_renamed(const std::filesystem::path& from, const std::filesystem::path& to,
+                  const std::function<void()>& action) {
+  std::filesystem::rename(from, to);
+  try {
+    action();
+  } catch (const std::exception&) {
+    std::filesystem::rename(to, from);
+    throw;
+  }
+}
+
+std::filesystem::path service_file(const context& c, const std::string& name) {
+  auto file = service_path(c, name);
+  if (!std::filesystem::exists(file) && std::filesystem::exists(disabled_path(file)))
+    throw failure{"the service " + name + " is disabled: run `holdfast services enable " + name + "`"};
   if (!std::filesystem::exists(file))
     throw failure{file.string() + " does not exist; examples are in /usr/share/holdfast/services"};
   return file;
@@ -72,7 +96,7 @@ bool systemctl(std::vector<std::string> words, int errors) {
   return util::wait_for_process(pid) == 0;
 }
 
-void enable_service(context& c, const std::string& name) {
+void enable_unit(context& c, const std::string& name) {
   const auto unit =
       std::filesystem::path(load_service(service_file(c, name)).definition.run[0]).filename().string() +
       ".service";
@@ -86,12 +110,42 @@ void enable_service(context& c, const std::string& name) {
   *c.out << "enabled holdfast-run@" << name << "; `holdfast services` shows its state\n";
 }
 
+void enable_service(context& c, const std::string& name) {
+  const auto file = service_path(c, name);
+  if (std::filesystem::exists(file) || !std::filesystem::exists(disabled_path(file)))
+    return enable_unit(c, name);
+  with_renamed(disabled_path(file), file, [&] { enable_unit(c, name); });
+}
+
+void disable_service(context& c, const std::string& name, bool if_exists) {
+  const auto file = service_path(c, name);
+  const auto unit = "holdfast-run@" + name;
+  const bool has_file = std::filesystem::exists(file);
+  if (!has_file && !systemctl({"is-enabled", "--", unit}, util::null_stream) &&
+      !systemctl({"is-active", "--", unit}, util::null_stream) &&
+      !std::filesystem::exists(disabled_path(file)) && !if_exists)
+    throw failure{"there is no service " + name + " on this host: `holdfast services` lists them"};
+  for (const auto& [other, service] : read_service_files(file.parent_path()))
+    if (other != name && std::ranges::count(service.after, name) > 0 && !c.config.force)
+      throw failure{fmt::format("{0} starts only after {1}: disable {0} first, or use --force", other, name)};
+  const auto stop = [&unit] {
+    if (!systemctl({"disable", "--now", unit}, util::inherited_stream))
+      throw failure{"cannot disable " + unit + ": see the message of systemctl above"};
+  };
+  if (has_file)
+    with_renamed(file, disabled_path(file), stop);
+  else
+    stop();
+  *c.out << (has_file ? fmt::format("disabled {}; its file is now {}\n", unit, disabled_path(file).string())
+                      : unit + " is disabled\n");
+}
+
 } // namespace
 
 void add_service_commands(CLI::App& app, context& c) {
   const auto name = std::make_shared<std::string>();
-  auto* services =
-      app.add_subcommand("services", "show, check and enable supervised services")->require_subcommand(0, 1);
+  auto* services = app.add_subcommand("services", "show, check, enable and disable supervised services")
+                       ->require_subcommand(0, 1);
   services->callback([&c, services] {
     if (services->get_subcommands().empty())
       list_services(c);
@@ -117,6 +171,12 @@ void add_service_commands(CLI::App& app, context& c) {
       ->callback([&c, name] { enable_service(c, *name); })
       ->add_option("name", *name)
       ->required();
+  auto* disable = services->add_subcommand(
+      "disable",
+      "stop and disable holdfast-run@NAME on this host, and rename its file to NAME.yaml.disabled");
+  disable->add_option("name", *name)->required();
+  const auto* lenient = disable->add_flag("--if-exists")->description("succeed if there is no such service");
+  disable->callback([&c, name, lenient] { disable_service(c, *name, lenient->as<bool>()); });
   app.add_subcommand("run", "supervise one service in the foreground, as holdfast-run@NAME does")
       ->callback([&c, name] { run_named_service(c, *name); })
       ->add_option("name", *name, "of a file in /etc/holdfast/services")
