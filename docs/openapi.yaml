@@ -634,6 +634,21 @@ components:
         Unique: {type: boolean}
         Unordered: {type: boolean}
         Regex: {type: boolean}
+    PreviewedWrite:
+      type: object
+      description: "Has an Object to create, or a Key with a Patch."
+      required: [Model]
+      properties:
+        Model: {type: string}
+        Object: {$ref: "#/components/schemas/Object"}
+        Key: {type: string}
+        Patch: {$ref: "#/components/schemas/Patch"}
+    PreviewResult:
+      type: object
+      properties:
+        Status: {type: integer}
+        Body: {$ref: "#/components/schemas/Object"}
+        Warnings: {type: array, items: {type: string}}
     IssuedToken:
       type: object
       required: [Token]
@@ -994,6 +1009,7 @@ components:
       type: object
       properties:
         Rules: {type: array, items: {type: string}}
+        InterfaceScript: {type: string}
         Advertise: {type: string}
         Interface: {type: string}
     SetupReport:
@@ -1013,6 +1029,7 @@ components:
         ExtraVirtAddrs: {type: array, items: {type: string}}
         Observer: {type: boolean}
         NeedsPassword: {type: boolean}
+        VirtInterfaceScript: {type: string}
     AddressChange:
       type: object
       description: "VirtAddr replaces the first address, and ExtraVirtAddrs the others."
@@ -1058,6 +1075,15 @@ components:
       type: object
       properties:
         Made: {type: boolean}
+    BackupJob:
+      type: object
+      required: [Name, MaxAgeS]
+      properties:
+        Name: {type: string}
+        MaxAgeS: {type: integer, format: int64}
+        Error: {type: string}
+        SinceMs: {type: integer, format: int64, readOnly: true}
+        MadeMs: {type: integer, format: int64, readOnly: true}
     BackupTurn:
       type: object
       properties:
@@ -1251,6 +1277,16 @@ paths:
       summary: "The kinds of objects."
       responses:
         "200": {description: Done., content: {application/json: {schema: {type: array, items: {type: string}}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v3/objects/preview:
+    post:
+      operationId: previewWrites
+      tags: [objects]
+      summary: "The responses that these creations and patches would get, in order. Nothing is written."
+      parameters: [{$ref: "#/components/parameters/force"}, {$ref: "#/components/parameters/strict"}]
+      requestBody: {required: true, content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/PreviewedWrite"}}}}}
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/PreviewResult"}}}}}
         default: {$ref: "#/components/responses/Error"}
   /api/v3/indexes:
     get:
@@ -3583,6 +3619,31 @@ paths:
       responses:
         "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/BackupPosition"}}}}
         default: {$ref: "#/components/responses/Error"}
+  /api/v3/system/backup/jobs:
+    get:
+      operationId: listBackupJobs
+      tags: [backup]
+      summary: "List the expected backups."
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/BackupJob"}}}}}
+        default: {$ref: "#/components/responses/Error"}
+    delete:
+      operationId: forgetBackupJob
+      tags: [backup]
+      summary: "Stop expecting a backup. Superusers only."
+      parameters: [{name: name, in: query, required: true, schema: {type: string}}]
+      responses:
+        "204": {description: Done.}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v3/system/backup/report:
+    post:
+      operationId: reportBackup
+      tags: [backup]
+      summary: "Record a successful backup, or with Error a failed one. It is expected from then on."
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/BackupJob"}}}}
+      responses:
+        "204": {description: Done.}
+        default: {$ref: "#/components/responses/Error"}
   /api/v3/system/validation:
     get:
       operationId: listDefects
@@ -3656,6 +3717,16 @@ paths:
       operationId: proveCluster
       tags: [internal]
       summary: "Between members while one joins."
+      security: []
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v3/system/consensus/form:
+    post:
+      operationId: queryPeer
+      tags: [internal]
+      summary: "Between the hosts of --ha-peers, which prove that they have the shared secret."
       security: []
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Any"}}}}
       responses:

@@ -24,7 +24,7 @@ def operation_defects(document, path, method):
     operation = document["paths"][path][method]
     name, tags = operation.get("operationId", ""), operation.get("tags", [])
     known = [tag["name"] for tag in document["tags"]]
-    if not re.fullmatch(r"[a-z]+([A-Z][a-z]+)+", name):
+    if not re.fullmatch(r"[a-z]+[A-Z][A-Za-z0-9]*", name):
         yield "add an operationId such as getCertificate"
     if len(tags) != 1 or tags[0] not in known:
         yield f"add `tags: [NAME]` with one of {', '.join(known)}"

@@ -54,6 +54,8 @@ inline constexpr route_name account_routes[] = {
     {net::http_method::get, "indexes"},
     {net::http_method::get, "indexes/{prefix}"},
     {net::http_method::get, "indexes/{prefix}/{index}"},
+    // Each write in it needs its own permission.
+    {net::http_method::post, "objects/preview"},
     // Each event is held against the rights of who gets it.
     {net::http_method::get, "ws"},
     // Which member to talk to.

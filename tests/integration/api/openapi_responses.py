@@ -113,6 +113,7 @@ def check_objects(call):
     for name in ("getObject", "getObjectParams", "getObjectMeta", "getObjectPublicKey", "listObjectActions"):
         call(name, "profiles", "site")
     call("getObjectParam", "profiles", "site", "pin")
+    call("previewWrites", body=[{"Model": "profiles", "Object": {"Name": "new"}}, {"Model": "profiles", "Key": "new", "Patch": []}])
     call("getIndex", "machines", "Name")
     spare = call("createMachine", body={"Name": "web2"})["Uuid"]
     call("addPoolMachines", "spare", body={"pool/machine-list": [spare]})
@@ -138,6 +139,7 @@ def check_data(call):
     call("changeKeys", body={"Conditions": [{"Key": "app/b", "Revision": 0}], "Changes": [{"Key": "app/b", "Value": "eA=="}]})
     call("postEvent", body={"Type": "drill", "Action": "begin", "Key": "night"})
     call("setPreferences", body={"jobsToKeep": "3"})
+    call("reportBackup", body={"Name": "nightly", "MaxAgeS": 3600})
     call("probeWrite", body=b"{}")
     call("controlActor", "vip", "resume", body=b"{}")
 
