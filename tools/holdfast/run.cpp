@@ -1,5 +1,6 @@
 #include "tools/holdfast/run.hpp"
 
+#include "tools/holdfast/apply/apply_command.hpp"
 #include "tools/holdfast/client/printable.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
@@ -40,6 +41,27 @@ void remove_marks(CLI::App& command) {
     remove_marks(*below);
 }
 
+void add_help_commands(CLI::App& app, context& c) {
+  app.add_subcommand("version", "print the version of this program")->callback([&app, &c] {
+    c.print_text(app.version(), "\n");
+  });
+  const auto words = std::make_shared<std::vector<std::string>>();
+  auto* help = app.add_subcommand("help", "show the help of a command");
+  help->add_option("command", *words, "its words");
+  help->callback([&app, &c, words] {
+    const CLI::App* page = &app;
+    std::string name = app.get_name();
+    for (const auto& word : *words) {
+      const auto found = page->get_subcommands([&word](const CLI::App* one) { return one->check_name(word); });
+      if (found.empty())
+        throw failure{"'" + name + "' has no command '" + word + "': `holdfast help` lists the commands"};
+      page = found.front();
+      name += " " + page->get_name();
+    }
+    c.print_text(page->get_formatter()->make_help(page, name, CLI::AppFormatMode::Normal));
+  });
+}
+
 void add_commands(CLI::App& app, context& c, const std::vector<std::string>& arguments) {
   const auto first_word = arguments.empty() ? "" : arguments[0];
   // The whole tree takes megabytes, which these two would keep for as long as their program runs.
@@ -53,6 +75,7 @@ void add_commands(CLI::App& app, context& c, const std::vector<std::string>& arg
   add_grant_commands(*app.get_subcommand("machines"), c);
   add_render_command(*app.get_subcommand("machines"), c);
   accept_machine_names(*app.get_subcommand("machines"));
+  add_apply_command(app, c);
   add_content_commands(app, c);
   add_file_commands(app, c);
   add_key_commands(app, c);
@@ -69,6 +92,7 @@ void add_commands(CLI::App& app, context& c, const std::vector<std::string>& arg
   add_doctor_command(app, c);
   add_support_command(app, c);
   add_completion_command(app, c);
+  add_help_commands(app, c);
 }
 
 /// The last command that was understood.

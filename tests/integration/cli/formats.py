@@ -42,6 +42,7 @@ DATA = """
     !plugin_providers download absent; !plugin_providers upload absent
     kv put a text; kv get a; kv list; kv export; kv import keys.json; kv push tree app/; !kv txn '[]'; kv delete a
     etcd status; !etcd import; services; services list; services check idle.yaml; !services enable absent; !run absent; lock l -- echo 1
+    !services disable no/name; apply site.yaml; help; version
     events post '{"Type": "drill", "Action": "begin", "Key": "k"}'; logs get; objects list; prefs list; prefs set debugDhcp warn
     backup key recovery.key; backup run backup --once; backup verify backup; backup list backup
     restore backup --base-root restored --recovery-key recovery.key; wal check restored/wal
@@ -164,7 +165,8 @@ def test_every_command(place, binary):
     shell.json(f"ha join {shell.json('ha join-token')} --address {cluster.consensus_addr(third)} -E {url_of(third)}")
     for node in cluster.nodes:
         wait_member(cluster, node)
-    for name, text in (("note", "hello\n"), ("keys.json", "[]"), ("idle.yaml", "where: active\nrun: [/bin/sleep, '1']\n")):
+    for name, text in (("note", "hello\n"), ("keys.json", "[]"), ("idle.yaml", "where: active\nrun: [/bin/sleep, '1']\n"),
+                       ("site.yaml", "Kind: profiles\nName: applied\n")):
         (place.path / name).write_text(text)
     for text in (OBJECTS, DATA, CLUSTER, f"ha showHa {first.root}/ha-state.json; ha init --load-balancer 127.255.0.200"):
         shell.script(text)

@@ -51,6 +51,7 @@ def main():
             wait_member(cluster, node)
         home = place.path / "home"
         home.mkdir()
+        (home / "site.yaml").write_text("Kind: profiles\nName: web\n")
         variables = {"HOME": str(home), "PATH": f"{pathlib.Path(binary).parent}:{os.environ['PATH']}",
                      "RS_ENDPOINT": url_of(cluster.nodes[0])}
         for line in dict.fromkeys(lines):

@@ -119,7 +119,8 @@ bool names_document(std::string_view argument) {
          (name.ends_with(".json") || name.ends_with(".yaml") || name.ends_with(".yml"));
 }
 
-document parse_input(const input_text& input, const warning_sink& warn, bool* is_yaml) {
+document parse_input(const input_text& input, const warning_sink& warn, bool* is_yaml,
+                     std::vector<std::size_t>* lines) {
   if (input.is_literal && names_document(input.text))
     throw failure{"cannot read " + input.text + ": there is no such file"};
   document parsed;
@@ -130,8 +131,8 @@ document parse_input(const input_text& input, const warning_sink& warn, bool* is
   const bool meant_as_json =
       looks_like_json(input.text) && !input.source.ends_with(".yaml") && !input.source.ends_with(".yml");
   try {
-    parsed =
-        read_yaml(input.text, input.source, meant_as_json ? yaml_scalars::json : yaml_scalars::typed, warn);
+    parsed = read_yaml(input.text, input.source, meant_as_json ? yaml_scalars::json : yaml_scalars::typed, warn,
+                       lines);
   } catch (const failure&) {
     if (!meant_as_json)
       throw;

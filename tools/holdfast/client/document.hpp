@@ -12,6 +12,7 @@
 #include <stdexcept>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace holdfast::cli {
 
@@ -52,8 +53,9 @@ struct input_text {
 [[nodiscard]] bool looks_like_json(std::string_view text);
 
 /// Any JSON or YAML value, with the types of YAML whatever `input.types` says. `is_yaml` reports that it was not JSON.
+/// `lines` applies to YAML, as in read_yaml().
 [[nodiscard]] document parse_input(const input_text& input, const warning_sink& warn,
-                                   bool* is_yaml = nullptr);
+                                   bool* is_yaml = nullptr, std::vector<std::size_t>* lines = nullptr);
 
 /// Parses JSON; `where` names the source in the error text.
 [[nodiscard]] document parse_json(std::string_view text, std::string_view where);

@@ -177,7 +177,10 @@ public:
   reply perform(const std::string& endpoint, const request& what) override {
     const auto url = locate(endpoint, what);
     const auto limit = what.limit.count() != 0 ? what.limit : limit_;
-    return from_client(wait(client_.send(url, to_client(what, url), limit, body_limit)));
+    auto response = wait(client_.send(url, to_client(what, url), limit, body_limit));
+    if (response.failure && response.failure.sent && what.unanswered != nullptr)
+      *what.unanswered = true;
+    return from_client(std::move(response));
   }
 
   std::string get_unverified(const std::string& endpoint, const std::string& path) override {

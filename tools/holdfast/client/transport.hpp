@@ -38,6 +38,8 @@ struct request {
   bool asks_first = false;
   /// For perform(), in the place of what be_brief() has set; 0: that holds.
   std::chrono::milliseconds limit{0};
+  /// For perform(): set once an attempt may have reached a server that did not respond. Outlives the request.
+  bool* unanswered = nullptr;
 };
 
 struct reply {

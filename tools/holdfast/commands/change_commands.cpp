@@ -3,6 +3,7 @@
 #include "tools/holdfast/client/json_access.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
 #include "tools/holdfast/output/names.hpp"
+#include "util/ip_text.hpp"
 #include "util/json_fields.hpp"
 #include "util/json_text.hpp"
 
@@ -27,6 +28,28 @@ void post_change(context& c, const std::string& member, const std::string& verb,
   c.print(answer);
 }
 
+/// Only the active member knows for certain which addresses there are, so its refusal says which to skip.
+void change_addresses(context& c, const std::string& first, std::map<std::string, std::vector<std::string>> lists,
+                      bool skip_absent) {
+  std::erase_if(lists, [](const auto& list) { return list.second.empty(); });
+  for (;;) {
+    msg::json_object body;
+    body.text("VirtAddr", first);
+    for (const auto& [key, list] : lists)
+      body.raw(key, json::encode(list));
+    try {
+      return post_change(c, "", "address", body.take());
+    } catch (const failure& error) {
+      const auto is_absent = [text = std::string_view(error.what())](const std::string& address) {
+        const auto ip = net::without_prefix(address);
+        return net::same_ip(ip, ip) && text.find("'" + address + "' is not a virtual IP") != std::string_view::npos;
+      };
+      if (!skip_absent || std::erase_if(lists["Remove"], is_absent) == 0)
+        throw;
+    }
+  }
+}
+
 } // namespace
 
 void add_change_commands(CLI::App& ha, context& c) {
@@ -38,16 +61,11 @@ void add_change_commands(CLI::App& ha, context& c) {
   address->add_option("--add", (*lists)["Add"], "a further virtual IP, as ADDRESS/PREFIX[@INTERFACE]")
       ->delimiter(',');
   address->add_option("--remove", (*lists)["Remove"], "a virtual IP to give up")->delimiter(',');
+  const auto* lenient = address->add_flag("--if-exists")
+                            ->description("skip addresses of --remove that the cluster does not have")
+                            ->needs("--remove");
   address->require_option(1, 0);
-  address->callback([word, lists, &c] {
-    msg::json_object body;
-    body.text("VirtAddr", *word);
-    for (const auto& [key, list] : *lists) {
-      if (!list.empty())
-        body.raw(key, json::encode(list));
-    }
-    post_change(c, "", "address", body.take());
-  });
+  address->callback([word, lists, lenient, &c] { change_addresses(c, *word, *lists, lenient->as<bool>()); });
   auto* leave = ha.add_subcommand("leave", "make a member transfer the active role and leave the cluster");
   leave->add_option("member", *word, "member name or ConsensusID; default: the connected node");
   leave->callback([word, &c] { post_change(c, *word, "leave", "{}"); });

@@ -1,4 +1,5 @@
 // contents: content packs on the server.
+#include "tools/holdfast/apply/apply_command.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 #include "util/http_status.hpp"
 
@@ -74,9 +75,12 @@ void add_content_commands(CLI::App& app, context& c) {
   auto* destroy = group->add_subcommand("destroy", "remove a content pack and its objects");
   destroy->alias("delete");
   destroy->add_option("name", d->id)->required();
+  destroy->add_flag("--if-exists", d->flag, "succeed if it does not exist");
   destroy->callback([d, &c] {
-    send_guarded(c, "DELETE", join("contents", d->id));
-    *c.out << "Deleted content " << d->id;
+    const auto path = join("contents", d->id);
+    const bool deleted = change_unless_done(
+        d->flag, [&] { return is_absent(c, path); }, [&] { send_guarded(c, "DELETE", path); });
+    *c.out << (deleted ? "Deleted content " : "There is no content ") << d->id;
   });
   add_pack_commands(*group, c);
 }

@@ -133,16 +133,26 @@ void add_file_destroy(CLI::App& group, const std::string& prefix, context& c) {
   auto* verb = group.add_subcommand("destroy", "delete a file or an empty directory");
   verb->alias("delete");
   verb->add_flag("--recursive,--recurse", w->flag, "delete a directory with everything in it");
+  const auto* lenient = verb->add_flag("--if-exists")->description("succeed if it does not exist");
   verb->add_option("item", w->item)->required();
-  verb->callback([w, prefix, &c] {
+  verb->callback([w, prefix, lenient, &c] {
     request what;
     what.method = "DELETE";
     what.path = join(prefix, w->item);
-    if (w->flag)
-      delete_recursively(c.server(), prefix, w->item);
-    else
-      c.server().call(std::move(what));
-    *c.out << "Deleted " << w->item;
+    bool deleted = true;
+    try {
+      if (w->flag)
+        delete_recursively(c.server(), prefix, w->item);
+      else
+        c.server().call(std::move(what));
+    } catch (const failure& error) {
+      // The server says the same of a directory that is not empty.
+      deleted = false;
+      if (!lenient->as<bool>() || !std::string_view(error.what()).ends_with("Unable to delete") ||
+          !c.server().get(prefix, {{"path", join("/", w->item)}}).Empty())
+        throw;
+    }
+    *c.out << (deleted ? "Deleted " : "There is no ") << w->item;
   });
 }
 

@@ -19,9 +19,9 @@ struct help_section {
 
 constexpr help_section help_sections[] = {
     {"Cluster", "status doctor console ha journal vip trace actors support"},
-    {"Data", "files isos contents backup restore prefs"},
+    {"Data", "apply files isos contents backup restore prefs"},
     {"Services", "kv etcd lock services run"},
-    {"Server", "info logs events system objects wal completion"},
+    {"Server", "info logs events system objects wal completion help version"},
 };
 
 /// A page shows those that begin with its words, in this order.
@@ -87,6 +87,10 @@ constexpr const char* help_examples[] = {
     "system ha active -F summary",
     "objects list",
     "completion bash > holdfast.bash",
+    "help ha transfer",
+    "version",
+    "apply site.yaml --dry-run --diff",
+    "apply site.yaml",
     R"(profiles create '{"Name": "site"}')",
     "profiles set site param ntp-server to 10.0.0.1",
     "profiles get site param ntp-server",

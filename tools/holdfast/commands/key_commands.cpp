@@ -32,6 +32,7 @@ struct key_arguments {
   std::string file;
   std::optional<std::string> revision;
   bool if_absent = false;
+  bool if_exists = false;
   std::optional<std::string> ttl;
   bool sealed = false;
   std::vector<std::string> seal_patterns;
@@ -69,6 +70,9 @@ reply call_for_key(context& c, const key_arguments& given, const request& what) 
   reply answer = c.server().call_any(what);
   if (!http_status::is_error(answer.status))
     return answer;
+  if (given.if_exists && answer.status == http_status::not_found &&
+      answer.body.find(R"("Model":"kv")") != std::string::npos)
+    return {http_status::ok, {}, R"({"Revision":0})"};
   if (given.revision && cause_of(answer) == error_cause::stale_etag) {
     auto body = parse_json(answer.body, "the response");
     const auto advice =
@@ -341,6 +345,10 @@ void add_key_commands(CLI::App& app, context& c) {
   optional(put, "--ttl", given->ttl, "delete the key unless it is renewed within this time");
   put->add_option("--file", given->file, "read the value from this file");
   put->add_flag("--if-absent", given->if_absent, "only if the key does not exist")->excludes("--if-rev");
+  remove
+      ->add_flag("--if-exists", given->if_exists,
+                 "print the Revision 0 instead of failing if there is no such key")
+      ->excludes("--if-rev");
   put->add_flag("--seal,--sealed", given->sealed, "encrypt the value in the log and in backups");
   get->add_flag("--revision", given->only_revision, "print the revision instead");
 

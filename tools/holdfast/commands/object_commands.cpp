@@ -1,5 +1,7 @@
 // Generic verbs: list, count, indexes, show, exists, etag, create, patch, update, destroy, wait, meta,
 // actions.
+#include "tools/holdfast/apply/apply_command.hpp"
+#include "tools/holdfast/apply/manifest.hpp"
 #include "tools/holdfast/client/printable.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/input/object_input.hpp"
@@ -103,6 +105,7 @@ struct words {
   std::string slim;
   std::string params;
   bool decode = false;
+  bool lenient = false;
   std::string key;
 };
 using words_ptr = std::shared_ptr<words>;
@@ -225,6 +228,7 @@ void add_create(CLI::App& group, const object_kind& kind, context& c) {
   auto* verb = group.add_subcommand("create", "create " + with_article(kind.singular) + " from JSON or YAML" +
                                                   (kind.key ? ", or by name alone" : ""));
   verb->add_option("object", w->first, "JSON, YAML, a file, - or a name")->required();
+  verb->add_flag("--if-missing", w->lenient, "if it exists, print it unchanged instead of failing");
   const std::string prefix = kind.prefix;
   const std::string key = kind.key ? kind.key : "";
   verb->callback([w, prefix, key, &c] {
@@ -235,7 +239,15 @@ void add_create(CLI::App& group, const object_kind& kind, context& c) {
     auto body = is_name ? document(rapidjson::kObjectType) : parse_object_input(prefix, input, c.warnings());
     if (auto& alloc = body.GetAllocator(); is_name)
       body.AddMember(string_value(key, alloc), string_value(input.text, alloc), alloc);
-    c.print(c.server().send("POST", prefix, to_compact(body)));
+    const auto path = w->lenient ? path_of_object(prefix, body) : "";
+    document result;
+    const auto exists = [&] {
+      if (!path.empty() && !is_absent(c, path))
+        result = c.server().get(path);
+      return result.IsObject();
+    };
+    change_unless_done(w->lenient, exists, [&] { result = c.server().send("POST", prefix, to_compact(body)); });
+    c.print(result);
   });
 }
 
@@ -297,12 +309,15 @@ void add_destroy(CLI::App& group, const object_kind& kind, context& c) {
   auto w = std::make_shared<words>();
   auto* verb = group.add_subcommand("destroy", "delete " + with_article(kind.singular));
   verb->alias("delete");
+  verb->add_flag("--if-exists", w->lenient, "succeed if it does not exist");
   verb->add_option("id", w->id, "its key")->required();
   const std::string prefix = kind.prefix;
   const std::string singular = kind.singular;
   verb->callback([w, prefix, singular, &c] {
-    send_guarded(c, "DELETE", join(prefix, w->id));
-    *c.out << "Deleted " << singular << " " << w->id << "\n";
+    const auto path = join(prefix, w->id);
+    const bool deleted = change_unless_done(
+        w->lenient, [&] { return is_absent(c, path); }, [&] { send_guarded(c, "DELETE", path); });
+    *c.out << (deleted ? "Deleted " : "There is no ") << singular << " " << w->id << "\n";
   });
 }
 

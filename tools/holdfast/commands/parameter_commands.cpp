@@ -1,5 +1,6 @@
 // Verbs on params and on the lists inside machines, profiles and stages.
 #include "crypto/sealed_value.hpp"
+#include "tools/holdfast/apply/apply_command.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/input/param_input.hpp"
 #include "util/http_status.hpp"
@@ -18,6 +19,7 @@ struct param_words {
   bool aggregate = false;
   bool decode = false;
   bool compose = false;
+  bool if_exists = false;
 };
 using param_ptr = std::shared_ptr<param_words>;
 
@@ -122,9 +124,15 @@ void add_remove_verb(CLI::App& group, const std::string& prefix, context& c) {
   auto* verb = group.add_subcommand("remove", "remove a param: ID param NAME; prints its old value");
   verb->add_option("id", w->id)->required();
   verb->add_option("words", w->rest, "param NAME")->required();
+  verb->add_flag("--if-exists", w->if_exists, "print null instead of failing if the param is not set");
   verb->callback([w, prefix, &c] {
     expect(*w, false);
-    c.print(send_guarded(c, "DELETE", join(prefix, w->id), join("params", w->rest[1]), ""));
+    const auto path = join(prefix, w->id);
+    document old;
+    change_unless_done(
+        w->if_exists, [&] { return json::member(c.server().get(join(path, "params")), w->rest[1]) == nullptr; },
+        [&] { old = send_guarded(c, "DELETE", path, join("params", w->rest[1]), ""); });
+    c.print(old);
   });
 }
 

@@ -20,7 +20,8 @@ constexpr api::field common_fields[] = {
     {"Errors", field_kind::any},    {"ReadOnly", field_kind::boolean},  {"Endpoint", field_kind::any},
     {"Bundle", field_kind::any},    {"Partial", field_kind::boolean}};
 
-/// Empty for a kind that has no commands; its objects are sent as they are.
+} // namespace
+
 field_list fields_of(std::string_view kind) {
   namespace f = api::fields;
   static const std::map<std::string_view, field_list> table{{"bootenvs", f::bootenvs},
@@ -48,6 +49,8 @@ field_list fields_of(std::string_view kind) {
   const auto found = table.find(kind);
   return found == table.end() ? field_list() : found->second;
 }
+
+namespace {
 
 const api::field* find_field_named(field_list fields, std::string_view name) {
   const auto found = std::ranges::find_if(
@@ -176,7 +179,77 @@ document read_typed_object(std::string_view kind, const input_text& input, const
   return object;
 }
 
+/// `object`, `written` and `as_json` are the readings of one node.
+listed_object take_listed_object(const input_text& input, const value& object, value& written, value& as_json,
+                                 const kind_resolver& kind_of, const warning_sink& warn) {
+  const auto& place = input.source;
+  if (!object.IsObject())
+    throw failure{place + ": expected an object with fields, such as `Kind: profiles`"};
+  listed_object out{"", place, {}, {}};
+  auto& memory = out.object.GetAllocator();
+  out.object.CopyFrom(object, memory);
+  std::string stated;
+  for (auto at = static_cast<std::ptrdiff_t>(object.MemberCount()); at-- > 0;) {
+    const auto& field = object.MemberBegin()[at];
+    const bool is_kind = stated.empty() && util::equal_ignoring_case(json::text(field.name), "Kind");
+    if (is_kind && !field.value.IsString())
+      throw failure{place + ": Kind must be a name, such as profiles"};
+    if (is_kind)
+      stated = string_of(field.value);
+    else if (!field.value.IsNull() || as_json.MemberBegin()[at].value.IsNull())
+      continue;
+    for (auto* reading : {static_cast<value*>(&out.object), &written, &as_json})
+      reading->EraseMember(reading->MemberBegin() + at);
+  }
+  out.kind = kind_of(stated, place);
+  if (out.kind == "users" && json::member_folded(out.object, "Password") != nullptr)
+    throw failure{place +
+                  ": a user has no field Password. Use `holdfast users password NAME - --if-changed`"};
+  const warning_sink refuse = [](const std::string& text) { throw failure{text}; };
+  type_choice choice(input, memory);
+  field_converter{memory, place, refuse, choice}.record(fields_of(out.kind), out.object, {written, as_json},
+                                                        "");
+  choice.report(warn);
+  if (const auto* params = json::member_folded(written, "Params"))
+    out.written_params.CopyFrom(*params, out.written_params.GetAllocator());
+  return out;
+}
+
 } // namespace
+
+std::vector<listed_object> parse_object_list(const input_text& input, const kind_resolver& kind_of,
+                                             const warning_sink& warn) {
+  bool is_yaml = false;
+  std::vector<std::size_t> lines;
+  // Without a sink, a repeated key is an error. A forgotten --- would otherwise drop an object.
+  const auto typed = parse_input(input, {}, &is_yaml, &lines);
+  const auto reread = [&](yaml_scalars scalars) {
+    std::vector<std::size_t> again;
+    auto out = is_yaml ? read_yaml(
+                             input.text, input.source, scalars, [](const std::string&) {}, &again)
+                       : parse_input(input, {});
+    if (again != lines)
+      throw failure{input.source + ": a document is an empty string; expected an object"};
+    return out;
+  };
+  auto written = reread(yaml_scalars::as_written);
+  auto as_json = reread(yaml_scalars::json_types);
+  std::vector<listed_object> out;
+  const auto take = [&](const std::string& place, const value& root, value& root_written,
+                        value& root_as_json) {
+    if (!root.IsArray())
+      out.push_back(take_listed_object({"", place, false, input.types}, root, root_written, root_as_json,
+                                       kind_of, warn));
+    for (rapidjson::SizeType at = 0; root.IsArray() && at < root.Size(); ++at)
+      out.push_back(take_listed_object({"", place + ", item " + std::to_string(at + 1), false, input.types},
+                                       root[at], root_written[at], root_as_json[at], kind_of, warn));
+  };
+  if (!is_yaml)
+    take(input.source, typed, written, as_json);
+  for (rapidjson::SizeType at = 0; at < lines.size(); ++at)
+    take(input.source + ", line " + std::to_string(lines[at]), typed[at], written[at], as_json[at]);
+  return out;
+}
 
 document parse_object_input(std::string_view kind, const input_text& input, const warning_sink& warn) {
   std::vector<std::string> omitted;

@@ -2,6 +2,7 @@
 // a string field becomes the text that was written: `Version: 1.10` is "1.10". Pure. Throws failure.
 #pragma once
 
+#include "store/object_fields.hpp"
 #include "tools/holdfast/client/document.hpp"
 
 namespace holdfast::cli {
@@ -14,6 +15,23 @@ namespace holdfast::cli {
 /// below it must not delete all params.
 [[nodiscard]] document parse_object_changes(std::string_view kind, const input_text& input,
                                             const warning_sink& warn);
+
+struct listed_object {
+  std::string kind;
+  std::string place;       ///< the source, the line of its document, and its position in a list
+  document object;         ///< without Kind, and without fields that have no value
+  document written_params; ///< of YAML: its Params with every scalar as a string
+};
+
+/// Gets the field Kind, or "", and the place. Returns a prefix of the API, or throws failure.
+using kind_resolver = std::function<std::string(const std::string& stated, const std::string& place)>;
+
+/// Any number of documents, each an object or a list of objects. An unknown field and doubtful YAML are errors.
+[[nodiscard]] std::vector<listed_object>
+parse_object_list(const input_text& input, const kind_resolver& kind_of, const warning_sink& warn);
+
+/// Empty for a kind that has no commands; its objects are sent as they are.
+[[nodiscard]] std::span<const api::field> fields_of(std::string_view kind);
 
 /// Removes the fields that are `null` from a merge patch. `null` inside a map still removes that key.
 void drop_null_fields(value& changes);

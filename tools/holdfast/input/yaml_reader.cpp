@@ -46,14 +46,22 @@ public:
   yaml_builder(const yaml_builder&) = delete;
   yaml_builder& operator=(const yaml_builder&) = delete;
 
-  document build() {
+  document build(std::vector<std::size_t>* lines) {
+    if (lines != nullptr)
+      out_.SetArray();
     next();
     for (; next() == YAML_DOCUMENT_START_EVENT; next()) {
       next();
       const auto start = here();
+      const auto line = event_.start_mark.line + 1;
       auto root = node(0);
       if (root.IsNull() || (scalars_ == yaml_scalars::json_types && root == "")) // as after a closing ---
         continue;
+      if (lines != nullptr) {
+        lines->push_back(line);
+        out_.PushBack(root, out_.GetAllocator());
+        continue;
+      }
       if (!out_.IsNull())
         throw failure{start + ": more than one YAML document; use one file for each"};
       root.Swap(out_);
@@ -263,8 +271,8 @@ private:
 } // namespace
 
 document read_yaml(std::string_view text, const std::string& source, yaml_scalars scalars,
-                   const warning_sink& warn) {
-  return yaml_builder(text, source, scalars, warn).build();
+                   const warning_sink& warn, std::vector<std::size_t>* lines) {
+  return yaml_builder(text, source, scalars, warn).build(lines);
 }
 
 } // namespace holdfast::cli

@@ -12,8 +12,9 @@ enum class yaml_scalars {
   json_types, ///< the same shape, but only JSON's booleans and numbers have a type, and an omitted value is ""
 };
 
-/// Null if the text has no document. Throws failure with `source` and the line.
+/// Null if the text has no document. With `lines`, the result is a list of any number of documents, and `lines` gets the line
+/// at which each starts. Throws failure with `source` and the line.
 [[nodiscard]] document read_yaml(std::string_view text, const std::string& source, yaml_scalars scalars,
-                                 const warning_sink& warn);
+                                 const warning_sink& warn, std::vector<std::size_t>* lines = nullptr);
 
 } // namespace holdfast::cli
