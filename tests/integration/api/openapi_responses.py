@@ -150,6 +150,7 @@ def check_cluster(call, second):
     call("setPriorities", body={"Member": "server-2", "Priority": 50})
     call("changeAddresses", body={"VirtAddr": "127.255.0.201"})
     call("changeCertificateNames", body={"Add": ["cluster.example"]})
+    call("setCAState", body={"State": "issuing"})
     call("drainMember", body={"Seconds": 0})
     call("takeBackupTurn", body={"Made": False})
     call("checkFailOverSafe", body={})

@@ -42,7 +42,7 @@ DATA = """
     !plugin_providers download absent; !plugin_providers upload absent
     kv put a text; kv get a; kv list; kv export; kv import keys.json; kv push tree app/; !kv txn '[]'; kv delete a
     etcd status; !etcd import; services; services list; services check idle.yaml; !services enable absent; !run absent; lock l -- echo 1
-    !services disable no/name; apply site.yaml; help; version
+    !services disable no/name; apply site.yaml; help; version; backup jobs; !backup forget absent; system certs ca
     events post '{"Type": "drill", "Action": "begin", "Key": "k"}'; logs get; objects list; prefs list; prefs set debugDhcp warn
     backup key recovery.key; backup run backup --once; backup verify backup; backup list backup
     restore backup --base-root restored --recovery-key recovery.key; wal check restored/wal
@@ -52,7 +52,7 @@ CLUSTER = """
     system upgrade start; system upgrade status; system certs get; system certs export; system certs names; !system certs set note note
     ha id; ha leader; ha active; ha peers; ha state; ha dump; ha failOverSafe; ha join-token; ha priority; ha failback; !ha renumber x
     ha introduction introduction.json; ha doctor; ha diverged --base-root restored; ha roots; ha rotate; ha upgrade; ha verify
-    ha drain server-3 --for 0; !ha address x; !ha restart absent; !ha remove absent; !ha dissolve; !ha repair-state --base-root absent
+    ha drain server-3 --for 0; !ha address x/y; !ha restart absent; !ha remove absent; !ha dissolve; !ha repair-state --base-root absent
     vip status; actors; actors suspend vip; actors resume vip; !actors kill absent; !actors stall absent; !actors revive absent
     actors inspect api; actors why; !actors trace absent
     trace probe; trace slow; doctor; support bundle.tgz"""
@@ -147,8 +147,8 @@ def check_summaries(shell):
     for line in ("vip status", "ha active", "ha leader", "ha state", "ha dump", "ha verify", "ha roots", "ha priority", "files status",
                  "info get", "doctor", "ha upgrade --check", "ha drain server-1 --for 0"):
         expect(not re.search(UUID, shell.shows(line, "server-1")), f"{line} shows a UUID")
-    error = shell.run("ha address x", codes=(1,)).stderr
-    expect("the virtual IP 'x'" in error and not re.search("POST|VirtAddr|LoadBalanced", error), error)
+    error = shell.run("ha address x/y", codes=(1,)).stderr
+    expect("the virtual IP 'x/y'" in error and not re.search("POST|VirtAddr|LoadBalanced", error), error)
 
 
 def logs(node, pattern):
