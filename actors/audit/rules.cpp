@@ -34,9 +34,8 @@ std::optional<category> category_of(const msg::mutation& one, std::string_view p
 
 /// Questions, and the periodic calls of members. Every other route below system/ is recorded, so a new one is too.
 bool is_routine(std::string_view path) {
-  return is_one_of(path,
-                   {"system/consensus/failOverSafe", "system/consensus/backup", "system/backup/report",
-                    "system/console/probe"});
+  return is_one_of(path, {"system/consensus/failOverSafe", "system/consensus/backup", "system/backup/report",
+                          "system/console/probe"});
 }
 
 /// A command has several steps, and may fail after some. A rotation reports every failure as a conflict.

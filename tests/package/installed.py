@@ -209,7 +209,7 @@ def one_member_makes_the_backup(site):
         wait_for(reported, DEADLINE, f"the finding after {drop_in}", step=0.5)
     with_token = ("[Service]\nExecStart=\n"  # as the manual of 0.4.0 has it
                   "ExecStart=/usr/bin/holdfast backup run /var/backups/holdfast --once --if-named --token-file %d/token --keep 30d\n")
-    start_with(with_token, "holds no token")
+    start_with(with_token, "holdfast-backup.service/token")
     token = site.holder().ask("users token rocketskates ttl 1y scope system action backup")["Token"]
     named.write("/etc/holdfast/backup.token", token, "600")
     start_with(with_token)

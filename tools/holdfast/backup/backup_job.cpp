@@ -45,11 +45,14 @@ void choose_credentials(backup_job_options& job) {
     return;
   if (job.token_file.empty())
     return;
-  job.config.token = util::trim(util::decode_secret(read_bytes(job.token_file), job.token_file));
-  if (!job.config.token.empty())
-    job.builtin_account = false;
-  else if (!job.builtin_account) // a session would try the default password
+  const auto bytes = read_bytes(job.token_file);
+  const bool blank = util::trim(bytes).empty();
+  if (blank && job.builtin_account) // the packaged unit without a token: with_builtin_account() explains
+    return;
+  job.config.token = blank ? "" : util::trim(util::decode_secret(bytes, job.token_file));
+  if (job.config.token.empty()) // a session would try the default password
     throw failure{job.token_file + " holds no token: create one with holdfast users token"};
+  job.builtin_account = false;
 }
 
 void set_connections(backup_job_options& job) {
