@@ -1089,6 +1089,15 @@ components:
       properties:
         Named: {type: boolean}
         Member: {type: string}
+    BackupJob:
+      type: object
+      required: [Name, MaxAgeS]
+      properties:
+        Name: {type: string, maxLength: 300}
+        MaxAgeS: {type: integer, format: int64, minimum: 1}
+        SinceMs: {type: integer, format: int64, readOnly: true, description: "Unix time of the first report, or of the cluster's restore."}
+        MadeMs: {type: integer, format: int64, readOnly: true, description: "Unix time of the last success, or 0."}
+        Error: {type: string}
     BackupPosition:
       type: object
       description: "Has more fields than are listed here."
@@ -3641,6 +3650,33 @@ paths:
       tags: [backup]
       summary: "Record a successful backup, or with Error a failed one. It is expected from then on."
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/BackupJob"}}}}
+      responses:
+        "204": {description: Done.}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v3/system/backup/jobs:
+    get:
+      operationId: listBackupJobs
+      tags: [backup]
+      summary: "List the backups that the cluster expects."
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/BackupJob"}}}}}
+        default: {$ref: "#/components/responses/Error"}
+    delete:
+      operationId: forgetBackupJob
+      tags: [backup]
+      summary: "Stop expecting a backup. Superusers only."
+      parameters: [{name: name, in: query, required: true, schema: {type: string}}]
+      responses:
+        "204": {description: Done.}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v3/system/backup/report:
+    post:
+      operationId: reportBackup
+      tags: [backup]
+      summary: "Report a backup's success, or with Error its failure, and expect the next success within MaxAgeS."
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/BackupJob"}}}
       responses:
         "204": {description: Done.}
         default: {$ref: "#/components/responses/Error"}

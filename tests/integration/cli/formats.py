@@ -45,6 +45,7 @@ DATA = """
     !services disable no/name; apply site.yaml; help; version; backup jobs; !backup forget absent; system certs ca
     events post '{"Type": "drill", "Action": "begin", "Key": "k"}'; logs get; objects list; prefs list; prefs set debugDhcp warn
     backup key recovery.key; backup run backup --once; backup verify backup; backup list backup
+    backup jobs; backup forget timer
     restore backup --base-root restored --recovery-key recovery.key; wal check restored/wal
     completion bash; completion zsh; completion fish"""
 CLUSTER = """
