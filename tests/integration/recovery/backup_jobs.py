@@ -317,7 +317,8 @@ def test_urls(place, holdfast, _):
     os.chdir(empty)
     host.ok("backup", "run", host.folder, "--once")
     commands = ["backup run {} --once", "backup verify {}", "backup list {}", "backup key {}", "restore {} --base-root new",
-                f"restore {host.folder} --base-root {{}}", f"backup run {host.folder} --once --hooks {{}}"]
+                f"restore {host.folder} --base-root {{}}", f"backup run {host.folder} --once --hooks {{}}", "wal check {}",
+                "ha recover --base-root {}", "ha reset --base-root {}"]
     for path in ("s3://key:hidden@bucket/x", "offsite:backups", "root@host:/srv"):
         for command in commands:
             done = host.run(*command.format(path).split())

@@ -1,6 +1,7 @@
 // The global flags of the existing client (contract §9). They may stand before or after the verb.
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/input/source_file.hpp"
+#include "util/paths.hpp"
 #include "util/values.hpp"
 
 namespace holdfast::cli {
@@ -25,9 +26,25 @@ void add_input_flags(CLI::App& app, settings& s) {
       "store a file that another process has open for writing, if it does not change");
 }
 
+/// Every command that takes a directory names its option in one of these ways.
+void refuse_remote_directories(CLI::App& command) {
+  for (const auto* name : {"dir", "directory", "--base-root", "--wal-root", "--file-root"}) {
+    if (auto* option = command.get_option_no_throw(name))
+      option->each([](const std::string& path) {
+        if (const auto error = util::remote_path_error(path); !error.empty())
+          throw failure{error};
+      });
+  }
+  for (auto* below : command.get_subcommands([](CLI::App*) { return true; })) {
+    if (below->get_name() != "backup" && below->get_name() != "restore") // they check, and report a timer's failure
+      refuse_remote_directories(*below);
+  }
+}
+
 } // namespace
 
 void add_global_flags(CLI::App& app, context& c) {
+  app.preparse_callback([&app](std::size_t) { refuse_remote_directories(app); }); // all commands exist by then
   auto& s = c.config;
   for (const auto& text : s.warnings)
     c.warnings()(text);
