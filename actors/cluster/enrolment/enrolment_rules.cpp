@@ -240,6 +240,9 @@ std::vector<std::string> refuse_address(const std::string& address, const enrolm
   auto out = refuse_address_form(ground.current.load_balanced ? address : vip.cidr, ground.current.load_balanced);
   if (!out.empty())
     return out;
+  // A single word in place of a running cluster's IP address is more likely a mistake than a name.
+  if (net::is_ip(ground.current.virt_addr) && net::dns_name(address) && address.find('.') == std::string::npos)
+    return {"'" + address + "' is neither a bare IP address nor a full DNS name: add its domain"};
   if (ground.current.load_balanced || ground.current.observer)
     return refuse_held_address(vip.cidr, ground);
   const auto link = interface_of_first(ground.host, ground.current, vip.cidr);
