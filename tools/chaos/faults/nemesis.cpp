@@ -79,6 +79,24 @@ void delete_log(member& one) {
     fs::remove_all(one.root / folder);
 }
 
+asio::awaitable<std::string> wipe_member(cluster& on, member& one) {
+  if (on.forms_itself()) {
+    one.process.kill_and_wait();
+    on.empty_disk(one);
+    one.id.clear();
+    on.start(one);
+    co_return "";
+  }
+  if (auto why = co_await on.remove(one); !why.empty())
+    co_return why;
+  on.empty_disk(one);
+  one.retired = false;
+  on.start(one);
+  if (const bool serves = co_await on.wait_serving(one, 60s); !serves)
+    co_return "it does not serve after its disk was emptied";
+  co_return co_await on.enrol(one);
+}
+
 /// How long to look for an active member. A swarm goes on when there is nobody to harm; a step that somebody
 /// wrote is meant.
 milliseconds patience_of(const action& what, const cluster& on) {
@@ -273,23 +291,7 @@ asio::awaitable<std::string> nemesis::act_on(const action& what, member& one) {
     cluster_.start(one, true);
     break;
   case wipe:
-    if (cluster_.forms_itself()) {
-      one.process.kill_and_wait();
-      cluster_.empty_disk(one);
-      one.id.clear();
-      cluster_.start(one);
-      break;
-    }
-    why = co_await cluster_.remove(one);
-    if (!why.empty())
-      break;
-    cluster_.empty_disk(one);
-    one.retired = false;
-    cluster_.start(one);
-    if (const bool serves = co_await cluster_.wait_serving(one, 60s); !serves)
-      why = "it does not serve after its disk was emptied";
-    else
-      why = co_await cluster_.enrol(one);
+    why = co_await wipe_member(cluster_, one);
     break;
   case forget:
     delete_log(one);
