@@ -900,7 +900,6 @@ components:
         Offline: {type: boolean}
         ApiFingerprint: {type: string}
         ClusterFingerprint: {type: string}
-        CAFingerprint: {type: string}
         LastArtifactCommitHandled: {type: integer, format: int64}
     ClusterState:
       type: object
