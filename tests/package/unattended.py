@@ -20,6 +20,7 @@ from hosts import HERE, Host, fresh_root, output_of
 # isort: split
 from cluster_tools import expect, quietly, run_tests
 from harness import USER, need_program, need_root, wait_for
+from host_tools import isolate_mounts
 from vip_rig import Rig, sh
 
 sys.path.insert(0, str(HERE.parent / "clients"))
@@ -38,9 +39,12 @@ class Site:
         self.folder.chmod(0o755)
         self.rig, self.hosts, self.running = stack.enter_context(Rig()), {}, {}
         stack.push(lambda *error: any([running.__exit__(*error) for running in self.running.values()]))
+        (self.folder / "hosts").write_text(f"127.0.0.1 localhost\n{NAMES}")  # for curl and Patroni
+        sh(f"mount --bind {self.folder}/hosts /etc/hosts")
         programs = sorted(pathlib.Path("/usr/lib/postgresql").glob("*/bin/postgres"))[-1].parent
         self.database = patroni.Database(types.SimpleNamespace(path=self.folder), 1, programs)
         stack.callback(self.database.stop)
+        stack.push(lambda failed, *_: failed and print(sh(f"tail -n 30 {self.database.log}", check=False), file=sys.stderr))
         self.written = []
 
     def destroy(self, k):
@@ -72,8 +76,7 @@ class Site:
             wait_for(lambda h=host: "failure tolerance 1" in h.run("holdfast status", check=False), 60, f"{host.name}'s peers", step=1)
 
     def curl(self, target, arguments):
-        names = " ".join(f"--resolve server-{k}.example.org:8092:10.77.0.1{k}" for k in (1, 2, 3))
-        return sh(f"curl -fsS --noproxy '*' --cacert {self.folder}/holdfast.crt {names} -u '{USER}:{PASSWORD}' "
+        return sh(f"curl -fsS --noproxy '*' --cacert {self.folder}/holdfast.crt -u '{USER}:{PASSWORD}' "
                   f"https://{target}:8092/api/v3/{arguments}")
 
     def expect_clients_work(self):
@@ -162,6 +165,7 @@ def main():
         pathlib.Path(packages).chmod(0o755)
         base = fresh_root(ROOT / "build/package-root", packages)
         output_of([sys.executable, HERE / "container.py", *pathlib.Path(packages).glob("1/*.image.tar")])
+    isolate_mounts()
     with contextlib.ExitStack() as stack:
         run_tests([forms_without_a_command, host_is_replaced, all_hosts_are_lost_and_restored, timer_continues], Site(stack, base))
 

@@ -52,7 +52,8 @@ asio::awaitable<void> cluster::form_from_peers() {
   const auto end = deadline(120s);
   for (auto& one : members_) {
     for (;;) {
-      const auto state = co_await ask(*one, "GET", "/api/v3/system/consensus/state", "", poll_limit(2s));
+      const auto state =
+          co_await ask(*one, "GET", "/api/v3/system/consensus/state?lifecycle=true", "", poll_limit(2s));
       if (member_of(state.body, "LifeCycle") == "member")
         break;
       if (now_ns() > end)
