@@ -29,6 +29,9 @@ std::string remote_path_error(std::string_view path) {
       path.substr(0, hour).find_first_of("@[") == std::string_view::npos &&
       (hour == 0 || std::string_view("T_- ").find(path[hour - 1]) != std::string_view::npos))
     return {};
+  std::error_code unreadable;
+  if (!path.substr(colon).starts_with("://") && fs::exists(path.substr(0, path.find('/')), unreadable))
+    return {};
   // The rest may hold a password.
   return "'" + std::string(path.substr(0, colon + 1)) +
          "...' is a URL or a remote location, but a local path is needed. If a local name contains a colon, "

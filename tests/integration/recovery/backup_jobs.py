@@ -331,6 +331,9 @@ def test_urls(place, holdfast, _):
     expect(not list(empty.iterdir()), f"created: {list(empty.iterdir())}")
     for path in ("./offsite:backups", "backup-2027-01-31T12:00:00+01:00", "12:00"):
         host.ok("backup", "run", path, "--once")
+    host.ok("backup", "verify", "offsite:backups")  # it exists now
+    (empty / "s3:").mkdir()
+    expect("remote location" in host.run("backup", "run", "s3://bucket/x", "--once").stderr, "a URL was taken for an existing directory")
     os.chdir(TOP)
 
 
