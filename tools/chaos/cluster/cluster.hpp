@@ -94,6 +94,7 @@ public:
   /// With `without_disk`, this start uses a new directory as the base root.
   void start(member& one, bool without_disk = false);
   [[nodiscard]] bool forms_itself() const { return config_.spec.peers; }
+  asio::awaitable<bool> has_joined(member& one);
   /// How many clusters the members' logs report to have founded.
   [[nodiscard]] std::size_t count_foundings() const;
   /// A new member with a disk of its own, started and enrolled.

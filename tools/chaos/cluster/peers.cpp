@@ -26,6 +26,12 @@ std::vector<std::string> cluster::peer_options(const member& one) const {
   return out;
 }
 
+asio::awaitable<bool> cluster::has_joined(member& one) {
+  const auto state =
+      co_await ask(one, "GET", "/api/v3/system/consensus/state?lifecycle=true", "", poll_limit(2s));
+  co_return member_of(state.body, "LifeCycle") == "member";
+}
+
 asio::awaitable<void> cluster::form_from_peers() {
   // The hosts start in any order, and crash or stall at any step. The raw engine gives the same numbers everywhere.
   std::mt19937_64 dice(config_.seed);
@@ -52,9 +58,7 @@ asio::awaitable<void> cluster::form_from_peers() {
   const auto end = deadline(120s);
   for (auto& one : members_) {
     for (;;) {
-      const auto state =
-          co_await ask(*one, "GET", "/api/v3/system/consensus/state?lifecycle=true", "", poll_limit(2s));
-      if (member_of(state.body, "LifeCycle") == "member")
+      if (const bool joined = co_await has_joined(*one); joined)
         break;
       if (now_ns() > end)
         throw std::runtime_error("member " + std::to_string(one->number) + " does not join its peers: see " +

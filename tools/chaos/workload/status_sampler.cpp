@@ -149,7 +149,11 @@ asio::awaitable<std::optional<status_sample>> status_sampler::sample() {
   out.writes_work = co_await can_write();
   out.true_tolerance = true_tolerance(truth());
   out.wrong_clocks = wrong_clocks();
-  const auto members = reachable();
+  auto members = reachable();
+  for (auto* one : cluster_.forms_itself() ? members : std::vector<member*>()) {
+    if (const bool joined = co_await cluster_.has_joined(*one); !joined) // it reports only on itself
+      std::erase(members, one);
+  }
   if (members.empty()) // status would fall back to the default endpoint, which is not ours
     co_return std::nullopt;
   std::string endpoints = "RS_ENDPOINTS=";
