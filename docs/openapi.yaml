@@ -1093,7 +1093,7 @@ components:
       required: [Name, MaxAgeS]
       properties:
         Name: {type: string, maxLength: 300}
-        MaxAgeS: {type: integer, format: int64, minimum: 1}
+        MaxAgeS: {type: integer, format: int64, minimum: 0, description: "0 only for the Name timer, whose own limit it ends."}
         SinceMs: {type: integer, format: int64, readOnly: true, description: "Unix time of the first report, or of the cluster's restore."}
         MadeMs: {type: integer, format: int64, readOnly: true, description: "Unix time of the last success, or 0."}
         Error: {type: string}

@@ -48,7 +48,8 @@ awaitable<net::http_response> post_backup_report(request_context& ctx, system_se
     co_return co_await ctx.first_loop().ask_active(ctx.head(), std::move(same));
   }
   auto job = json::decode<backup_job>(body).value_or(backup_job{});
-  if (job.name.empty() || job.name.size() > backup_job::longest_name || job.max_age_s == 0 ||
+  const bool ends_limit = job.name == msg::timer_job && job.max_age_s == 0;
+  if (job.name.empty() || job.name.size() > backup_job::longest_name || (job.max_age_s == 0 && !ends_limit) ||
       !msg::valid_utf8(job.name) ||
       std::ranges::any_of(job.name, [](unsigned char c) { return std::iscntrl(c) != 0; }))
     throw backup_job_error(ctx, "A report needs a Name of 1 to 300 printable bytes, and a positive MaxAgeS",
@@ -56,6 +57,8 @@ awaitable<net::http_response> post_backup_report(request_context& ctx, system_se
   const auto view = co_await ctx.view();
   const auto jobs = msg::read_backup_jobs(*view);
   const auto known = std::ranges::find(jobs, job.name, &backup_job::name);
+  if (known == jobs.end() && ends_limit)
+    co_return empty_response();
   if (known == jobs.end() && jobs.size() >= backup_job::most)
     throw backup_job_error(ctx, "Too many backups are expected: remove one with holdfast backup forget NAME",
                            http_status::conflict);
@@ -65,7 +68,8 @@ awaitable<net::http_response> post_backup_report(request_context& ctx, system_se
   job.made_ms = job.error.empty() ? now_ms : before.made_ms;
   job.error = msg::as_utf8(job.error.substr(0, backup_job::longest_error));
   msg::transaction tx;
-  tx.mutations.push_back({std::string(msg::cluster_prefix), job.key(), json::encode(job)});
+  tx.mutations.push_back({std::string(msg::cluster_prefix), job.key(),
+                          ends_limit ? std::nullopt : std::optional(json::encode(job))});
   co_await ctx.write(std::move(tx), view);
   co_return empty_response();
 }

@@ -15,7 +15,7 @@ import sys
 import _paths  # noqa: F401
 from cluster_harness import STEADY, Cluster
 from cluster_tools import expect, quietly, url_of
-from harness import USER, need_program, wait_for
+from harness import USER, free_port, need_program, wait_for
 from local_access import INIT, Root, basic, status_with
 from pair_tools import pair, run_apart
 from recovery_tools import Operator, content, create_profiles, download, upload
@@ -68,7 +68,7 @@ class Host(Root):
 
     def recipe(self, containing, values):
         (script,) = [block for block in RECIPES if containing in block]
-        values = {"/etc/holdfast": self.system / "etc/holdfast", **values}
+        values = {"/etc/holdfast": self.system / "etc/holdfast", "/var/cache/holdfast": self.system, **values}
         script = re.sub("|".join(map(re.escape, values)), lambda found: str(values[found[0]]), script)
         variables = {**self.variables, "PATH": f"{pathlib.Path(self.holdfast).parent}:{os.environ['PATH']}"}
         return subprocess.Popen(["bash", "-ec", script], env=variables, cwd=self.place.path, text=True, stdin=subprocess.DEVNULL,
@@ -123,6 +123,11 @@ def test_failed_runs(place, holdfast, _):
     expect(host.timer().returncode == 1, "a failed hook was a success")
     host.reports("backup-failed", "copy ended with 1")
     expect("BackupAgeS" not in host.node.client().call("GET", "system/consensus/health"), "a failed copy counts as a backup")
+    hook.chmod(0o644)
+    expect("is not executable" in host.timer().stderr, "a skipped hook was not mentioned")
+    hook.unlink()
+    hook.symlink_to("uninstalled")
+    expect("copy cannot be run" in host.timer().stderr, "a dangling hook was skipped")
     hook.unlink()
     expect(host.backs_up(), "no backup")
     host.reports()
@@ -181,10 +186,17 @@ def test_timer_after_restore(place, holdfast, _):
     need_program("rclone")
     hosts = active, passive = two_members(place, holdfast)
     storage = place.path / "storage"
+    storage.mkdir()
+    address = f"{active.node.address}:{free_port(active.node.address)}"
+    with open(place.path / "webdav.log", "w") as log:  # this remote stores no modification times
+        place.node("webdav").process = subprocess.Popen(["rclone", "serve", "webdav", "--addr", address, storage], stderr=log)
+    wait_for(lambda: address in (place.path / "webdav.log").read_text(), DEADLINE, "the storage to listen")
     for host in hosts:
-        host.follow("config create", {"apt-get install -y rclone": "", "storage s3 provider=Other": "storage local #",
-                                      "storage:BUCKET": f"storage:{storage}", "root:holdfast": os.getuid()})
+        host.follow("config create", {"apt-get install -y rclone": "", "storage s3 provider=Other": f"storage webdav url=http://{address} #",
+                                      "storage:BUCKET": "storage:", "root:holdfast": os.getuid()})
         host.enable_timer()
+    expect([host.backs_up(RS_BACKUP_MAX_AGE="2h") for host in hosts] == [False, True], "the passive member made no first backup")
+    expect(passive.backs_up() and json.loads(active.ok("backup", "jobs"))[0]["MaxAgeS"] > 7200, "the earlier limit still applies")
     upload(active.node, "files/kept", content(1))
     create_profiles(active.node, "recognizable", 1)
     expect([host.backs_up(RS_BACKUP_MAX_AGE="1h") for host in hosts] == [False, True], "the passive member did not make the backup")

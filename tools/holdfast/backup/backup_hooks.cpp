@@ -2,6 +2,7 @@
 
 #include "tools/holdfast/backup/backup_archive.hpp"
 #include "tools/holdfast/client/document.hpp"
+#include "tools/holdfast/client/printable.hpp"
 #include "util/process.hpp"
 
 #include <sys/wait.h>
@@ -10,6 +11,7 @@
 #include <array>
 #include <cerrno>
 #include <filesystem>
+#include <iostream>
 #include <set>
 #include <system_error>
 
@@ -48,8 +50,18 @@ void run_backup_hooks(const std::string& hooks, const std::string& folder, bool 
     const auto name = entry.path().filename().string();
     const bool left_over =
         name.starts_with('.') || name.ends_with('~') || name.find(".dpkg-") != std::string::npos;
-    if (!left_over && entry.is_regular_file() && ::access(entry.path().c_str(), X_OK) == 0)
+    std::error_code unreachable;
+    const auto status = entry.status(unreachable);
+    if (left_over || (!unreachable && !is_regular_file(status)))
+      continue;
+    // A program that only another user may run, or a dangling link, was meant as a hook, and must fail the backup.
+    using std::filesystem::perms;
+    if (unreachable ||
+        (status.permissions() & (perms::owner_exec | perms::group_exec | perms::others_exec)) != perms::none)
       programs.insert(entry.path().string());
+    else
+      std::cerr << "warning: " << printable(entry.path().string())
+                << " is not executable, and is skipped: chmod 755 makes it a hook\n";
   }
   std::string failed;
   if (unread && unread != std::errc::no_such_file_or_directory)

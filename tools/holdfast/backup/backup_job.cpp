@@ -97,7 +97,7 @@ public:
   }
 
   void report(const std::string& error) {
-    if (record_.max_age_s == 0)
+    if (record_.max_age_s == 0 && record_.name != msg::timer_job) // the timer's earlier limit must end
       return;
     record_.error = msg::as_utf8(error.substr(0, msg::backup_job::longest_error));
     due_ = std::chrono::steady_clock::now() + std::chrono::milliseconds(record_.max_age_s * 1000 / 3);
