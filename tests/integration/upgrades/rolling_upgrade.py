@@ -9,8 +9,10 @@ import os
 import subprocess
 import sys
 import time
+import types
 
 import _paths  # noqa: F401
+import pair_tools
 from cluster_harness import Cluster
 from cluster_tools import Cli, expect, own_id, quietly, run_tests, url_of, wait_member
 from harness import Workplace, wait_for
@@ -166,7 +168,24 @@ def two_ask_at_once(cli, cluster, services):
     expect(other.process.poll() is None, "it runs on")
 
 
+def a_pair(daemon, holdfast):
+    """The standby first, as the manual says."""
+    with Workplace(daemon) as place:
+        active = place.node("first", extra=pair_tools.options(extra=["--supervised"]))
+        nodes = [place.node("second", extra=pair_tools.options(active, ["--supervised"])), active]
+        services = Services(types.SimpleNamespace(workplace=place, nodes=nodes))
+        pair_tools.start_pair(active, nodes[0])
+        cli = Cli(holdfast, place.path / "home")
+        with services:
+            services.install()
+            for node in nodes:
+                status, out, error = cli.run(node, "ha", "upgrade", "--force", "--wait", "60")
+                expect(status == 0 and services.restarted() == [node], f"{node.root.name}: {out}{error}")
+                pair_tools.wait_whole(active, nodes[0])
+
+
 def main():
+    a_pair(sys.argv[1], os.path.abspath(sys.argv[2]))
     with Workplace(sys.argv[1]) as workplace:
         cluster = Cluster(workplace, extra=["--supervised", *STEADY_ACTIVE])
         services = Services(cluster)

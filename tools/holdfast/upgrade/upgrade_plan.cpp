@@ -63,11 +63,14 @@ void look_at_programs(const std::vector<upgrade_member>& members, upgrade_plan& 
 void look_at_readiness(const std::vector<upgrade_member>& members, upgrade_plan& out) {
   for (const auto& member : members) {
     const auto role = text(member.health, "Role");
+    // The standby of a pair has no voters and names no active node.
+    const bool standby = role == "follower" && member.error.empty() && member.health.HasMember("Voters") &&
+                         number(member.health, "Voters") == 0;
     if (!member.error.empty())
       out.waits.push_back(member.name + " does not respond (" + member.error + ")");
     else if (role != "leader" && role != "follower")
       out.waits.push_back(member.name + " has no vote yet: it is " + role);
-    else if (text(member.health, "Active").empty())
+    else if (text(member.health, "Active").empty() && !standby)
       out.waits.push_back(member.name + " knows no active member");
     else if (number(member.health, "AppliedIndex") + entries_on_their_way <
              number(member.health, "CommitIndex"))
