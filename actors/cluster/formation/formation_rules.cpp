@@ -186,10 +186,14 @@ bool are_polls_equal(const std::vector<polled_peer>& first, const std::vector<po
   });
 }
 
-bool shows_wiped_member(const msg::peer_status& response, const msg::member_record& member) {
-  // The address tells the member's successor from a host that an outdated DNS record leads to.
-  return response.stage == peer_stage::empty && !response.address.empty() &&
-         net::same_address(response.address, member.consensus_addr);
+bool shows_wiped_member(const msg::peer_status& response, const std::vector<std::string>& ips,
+                        const msg::member_record& member) {
+  const auto next = net::parse_host_port(response.address);
+  const auto before = net::parse_host_port(member.consensus_addr);
+  // The address tells the member's successor from a host that an outdated DNS record leads to. A member that joined by
+  // command may be known by the IP address of its successor's name.
+  return response.stage == peer_stage::empty && next && before && next->port == before->port &&
+         (next->address == before->address || std::ranges::count(ips, before->address) > 0);
 }
 
 } // namespace holdfast::cluster

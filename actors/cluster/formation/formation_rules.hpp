@@ -72,7 +72,9 @@ struct formation_step {
 [[nodiscard]] bool are_polls_equal(const std::vector<polled_peer>& first,
                                    const std::vector<polled_peer>& second);
 
-/// Whether the host that responds at a member's URL shows that this member has lost its data.
-[[nodiscard]] bool shows_wiped_member(const msg::peer_status& response, const msg::member_record& member);
+/// Whether the host that responds at a member's URL shows that this member has lost its data. `ips` are those of the
+/// name that the host would join with.
+[[nodiscard]] bool shows_wiped_member(const msg::peer_status& response, const std::vector<std::string>& ips,
+                                      const msg::member_record& member);
 
 } // namespace holdfast::cluster

@@ -3,7 +3,7 @@
 #include "actors/cluster/formation/formation_rules.hpp"
 #include "actors/cluster/own_record.hpp"
 #include "crypto/digest.hpp"
-#include "store/entry_kinds.hpp"
+#include "net/resolver.hpp"
 #include "store/system_secrets.hpp"
 #include "util/log_line.hpp"
 #include "util/wall_clock.hpp"
@@ -98,8 +98,11 @@ awaitable<std::string> peer_admission::remove_wiped_members() {
         std::ranges::none_of(known_.members().members, is_voter))
       continue;
     const auto response = co_await exchange_.ask(member.api_url, false);
-    if (!response || !shows_wiped_member(*response, member) ||
-        known_.records().by_raft_id(member.raft_id) == nullptr)
+    const auto successor = response ? net::parse_host_port(response->address) : std::nullopt;
+    if (!successor)
+      continue;
+    const auto ips = co_await net::resolve_host(successor->address, "");
+    if (!shows_wiped_member(*response, ips, member) || known_.records().by_raft_id(member.raft_id) == nullptr)
       continue;
     const msg::remove_member order{id, false, shared_secret_principal};
     const auto removed = co_await removes_.remove(order);

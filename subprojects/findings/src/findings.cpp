@@ -219,6 +219,9 @@ private:
     else if (active.empty())
       add("no-active", severity::error, "", "no member is active, although a quorum is reachable",
           "wait a few seconds; if this persists, check the leader's log for the reason");
+    const auto is_forming = [](const auto& error) { return error.event == "formation_waiting"; };
+    if (std::ranges::any_of(members_.front().health.errors, is_forming))
+      return majority; // it is about to get further members
     if (voters < 3)
       add("no-spare", severity::warning, "", fmt::format("not fault tolerant: {} voting member(s)", voters),
           "enroll members until there are three");

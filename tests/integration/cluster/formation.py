@@ -76,7 +76,8 @@ def any_order(site):
     for server in (two, three):
         server.waits("server-1.test:8092", "needs every peer")
     status = two.run("status")
-    expect(status.returncode == 2 and "cluster-not-formed" in status.stdout, status.stdout)
+    expect(status.returncode == 2 and "cluster-not-formed" in status.stdout and " waiting " in status.stdout, status.stdout)
+    expect("no-spare" not in two.findings(), "a waiting node advises enrolling members")
     two.refuses("profiles create early", "has not joined its cluster")
     two.refuses(f"ha init --vip {site.rig.cidr}", "RS_HA_PEERS", "--force")
     for path in ("ready", "active"):
@@ -146,6 +147,25 @@ def wiped_hosts(site):
     site.write()
     site.check_whole()
     expect(foundings(site) == 1, "several clusters were founded")
+
+
+def settings_are_adopted(site):
+    """The members joined by command, and are known by their IP addresses."""
+    three = site.servers[2]
+    for server in site.servers:
+        server.start()
+    site.form()
+    site.write()
+    for server in site.servers:
+        site.check_whole()
+        server.kill()
+        server.use_peers()
+        server.launch()
+    site.check_whole()
+    three.wipe()
+    three.launch()
+    site.check_whole()
+    expect(site.addresses() == ["10.77.0.11:8093", "10.77.0.12:8093", "server-3.test:8093"], site.addresses())
 
 
 def host_with_data_founds(site):
@@ -230,7 +250,8 @@ def token_file_and_names(site):
     expect(two.ask("ha address other.example.test")["VirtAddr"] == "other.example.test", "the name did not change")
 
 
-TESTS = [any_order, addresses_change, wiped_hosts, host_with_data_founds, wrong_settings, revoked_secret, token_file_and_names]
+TESTS = [any_order, addresses_change, wiped_hosts, settings_are_adopted, host_with_data_founds, wrong_settings, revoked_secret,
+         token_file_and_names]
 
 
 @contextlib.contextmanager

@@ -113,10 +113,13 @@ TEST_CASE("two polls differ if a peer restarted between them") {
 TEST_CASE("only an empty host that claims a member's address shows that the member was wiped") {
   msg::member_record member;
   member.consensus_addr = "h1:8093";
-  CHECK(shows_wiped_member({.stage = "empty", .address = "h1:8093"}, member));
-  CHECK_FALSE(shows_wiped_member({.stage = "empty", .address = "h2:8093"}, member));
-  CHECK_FALSE(shows_wiped_member({.stage = "standalone", .address = "h1:8093"}, member));
-  CHECK_FALSE(shows_wiped_member({.stage = "member", .address = "h1:8093"}, member));
+  CHECK(shows_wiped_member({.stage = "empty", .address = "h1:8093"}, {"10.0.0.1"}, member));
+  CHECK_FALSE(shows_wiped_member({.stage = "empty", .address = "h2:8093"}, {"10.0.0.1"}, member));
+  CHECK_FALSE(shows_wiped_member({.stage = "standalone", .address = "h1:8093"}, {"10.0.0.1"}, member));
+  CHECK_FALSE(shows_wiped_member({.stage = "member", .address = "h1:8093"}, {"10.0.0.1"}, member));
+  member.consensus_addr = "10.0.0.1:8093";
+  CHECK(shows_wiped_member({.stage = "empty", .address = "h1:8093"}, {"10.0.0.1"}, member));
+  CHECK_FALSE(shows_wiped_member({.stage = "empty", .address = "h2:8093"}, {"10.0.0.2"}, member));
 }
 
 TEST_CASE("a host finds itself among the peers") {

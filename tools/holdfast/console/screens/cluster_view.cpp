@@ -14,7 +14,9 @@ cell role_cell(const scene& now, const member& one) {
   const auto& role = node.text("Role");
   // Samples are of different moments: the member that was active before may still say that it is.
   const bool active = &one == now.judged.active;
-  std::string words = active                ? "active"
+  const bool waits = one.findings.contains("cluster-not-formed " + one.id);
+  std::string words = waits                 ? "waiting"
+                      : active              ? "active"
                       : node.flag("Active") ? "was active"
                       : role != "follower"  ? role
                       : one.observer        ? "observer"
