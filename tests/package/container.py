@@ -49,7 +49,8 @@ def unpack(image, root):
     with tarfile.open(image) as archive:
         def blob(descriptor):
             content = archive.extractfile("blobs/" + descriptor["digest"].replace(":", "/")).read()
-            expect((f"sha256:{hashlib.sha256(content).hexdigest()}", len(content)) == (descriptor["digest"], descriptor["size"]), descriptor)
+            digest = "sha256:" + hashlib.sha256(content).hexdigest()
+            expect((digest, len(content)) == (descriptor["digest"], descriptor["size"]), descriptor)
             return content
         entry, = json.load(archive.extractfile("index.json"))["manifests"]
         manifest = json.loads(blob(entry))

@@ -90,7 +90,8 @@ class Site:
         wait_for(lambda: quietly(lambda: patroni.Session([self.database]).value("SELECT 1")), 90, "a writable PostgreSQL", step=2)
         for k in self.hosts:
             wait_for(lambda k=k: "Leader" in sh(f"PATRONI_ETCD3_HOSTS=10.77.0.1{k}:{patroni.ETCD_PORT} timeout 20 "
-                                                f"patronictl -c {self.database.config} list", check=False), 60, f"Patroni at server-{k}", step=1)
+                                                f"patronictl -c {self.database.config} list", check=False),
+                     60, f"Patroni at server-{k}", step=1)
 
     def wait_for_backup(self):
         """The host whose timer has saved everything that was written."""
@@ -109,8 +110,8 @@ def forms_without_a_command(site):
         site.provision(k)
     site.wait_whole()
     first = site.hosts[1]
-    first.run("cd /root; " + patroni.documented("sh").replace("password patroni", "password patroni -") + "holdfast backup key recovery.key",
-              given=patroni.ACCOUNT["password"])
+    account = patroni.documented("sh").replace("password patroni", "password patroni -")
+    first.run(f"cd /root; {account}holdfast backup key recovery.key", given=patroni.ACCOUNT["password"])
     for name in ("holdfast.crt", "recovery.key"):
         shutil.copy(inside(first, f"/root/{name}"), site.folder)
     site.database.start()

@@ -192,7 +192,8 @@ def test_timer_after_restore(place, holdfast, _):
         place.node("webdav").process = subprocess.Popen(["rclone", "serve", "webdav", "--addr", address, storage], stderr=log)
     wait_for(lambda: address in (place.path / "webdav.log").read_text(), DEADLINE, "the storage to listen")
     for host in hosts:
-        host.follow("config create", {"apt-get install -y rclone": "", "storage s3 provider=Other": f"storage webdav url=http://{address} #",
+        host.follow("config create", {"apt-get install -y rclone": "",
+                                      "storage s3 provider=Other": f"storage webdav url=http://{address} #",
                                       "storage:BUCKET": "storage:", "root:holdfast": os.getuid()})
         host.enable_timer()
     expect([host.backs_up(RS_BACKUP_MAX_AGE="2h") for host in hosts] == [False, True], "the passive member made no first backup")
