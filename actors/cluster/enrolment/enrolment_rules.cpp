@@ -56,6 +56,10 @@ bool fits(const msg::ha_state& posted, const host_facts& host) {
   });
 }
 
+bool has_host_prefix(const std::string& cidr) {
+  return cidr.ends_with(cidr.find(':') == std::string::npos ? "/32" : "/128");
+}
+
 /// Why VirtAddr must not move, though it should: it is how this server itself is reached. Whoever has one
 /// server is tempted to make its address the cluster's; the server would lose it, and its network, with the
 /// role.
@@ -66,7 +70,7 @@ std::string own_address(const msg::ha_state& posted, const enrolment_ground& gro
   if (at && net::same_ip(virt, at->address))
     return "is the address of this server itself (ApiUrl " + url + ")";
   // A cloud's floating IP is often configured on every host, and the script only moves its route.
-  if (!posted.virt_interface_script.empty() && (posted.virt_addr.ends_with(net::same_family(virt, "::") ? "/128" : "/32")))
+  if (!posted.virt_interface_script.empty() && has_host_prefix(posted.virt_addr))
     return {};
   bool here = false;
   for (const auto& text : ground.host.addresses_on(posted.virt_interface)) {
@@ -253,6 +257,11 @@ std::vector<std::string> refuse_address(const std::string& address, const enrolm
             vip.interface + ", or choose the interface with holdfast ha renumber --interface"};
   auto moved = ground;
   moved.current.virt_interface = *link;
+  moved.current.virt_addr = vip.cidr;
+  // With a subnet's prefix it is more likely mistyped than routed, and would take a running cluster off the network.
+  if (!has_host_prefix(vip.cidr) && !fits(moved.current, ground.host))
+    return {vip.cidr + " is not in any subnet of its host: give a routed address as /32 or /128"};
+  moved.current.virt_addr = ground.current.virt_addr;
   return refuse_held_address(vip.cidr, moved);
 }
 

@@ -68,6 +68,7 @@ def routed_address_needs_a_script(site):
 
 def addresses_change(site):
     one, _, three = site.servers
+    one.refuses(f"ha address {SECOND}/24", "as /32")
     one.ask(f"ha address --add {SECOND}/32")
     switch_to(site, three, SECOND)
     one.ask(f"ha address --remove {ADDRESS}")
