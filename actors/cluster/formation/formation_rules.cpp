@@ -130,7 +130,9 @@ msg::result<own_entry> find_own_entry(const std::vector<resolved_peer>& peers, c
   const auto ip = choose_bind_ip(peers, entry, own, host);
   if (!ip)
     return msg::failure(ip.error() + " (for the daemon, RS_STATIC_IP)");
-  return own_entry{entry != nullptr ? to_string(entry->entry) : "", *ip,
+  if (entry == nullptr)
+    return own_entry{"", *ip, own.advertise};
+  return own_entry{to_string(entry->entry), *ip,
                    own.advertise.empty() ? entry->entry.address : own.advertise};
 }
 
