@@ -157,7 +157,7 @@ awaitable<http_response> put_log(request_context& ctx) {
   auto bytes = co_await ctx.body(most_appended);
   body.decode(bytes, true);
   const bool admitted = co_await wait_for_log_room(ctx, key, bytes.size());
-  const log_writer by{ctx.first_loop().instance, ctx.shared.now(), admitted};
+  const log_writer by{ctx.first_loop().instance, ctx.shared.now(), admitted, ctx.scoped_idempotency_key()};
   planner plan = [&](const msg::view_ptr& view) {
     return plan_log_append(view, key, head.method_name, bytes, by);
   };

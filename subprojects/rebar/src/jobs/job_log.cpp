@@ -115,11 +115,15 @@ write_plan plan_log_append(const msg::view_ptr& view, const std::string& job, co
   if (bytes.empty())
     return plan;
   msg::work_meter::spend(bytes.size()); // hashed and encoded in one go
-  last_put now{bytes.size(), net::sha256_hex(bytes), by.instance, by.now.ms};
+  // The table of idempotency keys forgets within seconds when a whole fleet is writing, so the log remembers its last key.
+  const bool keyed = !by.idempotency_key.empty();
+  last_put now{bytes.size(), net::sha256_hex(bytes),
+               keyed ? "key" + net::sha256_hex(by.idempotency_key).substr(0, 24) : by.instance, by.now.ms};
   transaction_draft draft(view);
   // A job that is deleted meanwhile must not leave a log behind.
   draft.expect_unchanged("jobs", job);
-  if (!is_repeat(head.last, now)) {
+  const bool same_key = !head.last.by.empty() && now.by.starts_with(head.last.by) && has_same_bytes(head.last, now);
+  if (!(keyed ? same_key : is_repeat(head.last, now))) {
     check_room(*view, head, job, method, bytes.size(), by.admitted);
     constexpr std::int64_t poll_pause_ms = 500; // the agent sends what a task has printed once a second
     now.recurring = has_same_bytes(head.last, now) &&

@@ -10,7 +10,8 @@
 //   _job_log_room/moved              JSON number: minus the room that has moved to files since format 5, modulo 2^64
 //   _job_log_room/last-move          {"At": milliseconds of log time}
 // "Last" is {"Bytes": n, "Sha256": hex, "By": which API took it, "At": milliseconds of log time}, and has
-// "Recurring":true if that PUT equals the one before it. Once something left the
+// "Recurring":true if that PUT equals the one before it. "By" is "key" and a digest if the PUT had an idempotency key.
+// Once something left the
 // store, the head also has "First", the number of the first piece, and "Moved", the bytes that left. Until then
 // "Movable":true marks a log that release 0.1.0 did not write.
 #pragma once
@@ -51,13 +52,15 @@ struct log_writer {
   std::string instance;
   msg::log_time now;
   bool admitted = false; ///< it has found room, and is not refused if others took that room first
+  std::string idempotency_key{}; ///< empty: the request has none
 };
 
 /// Appends `bytes` (at most most_appended) to the log of a job. Answers 204. Throws 422 for an unknown job,
 /// 413 when the log would become longer than longest_log, or has more than most_logged in the store, and 507 when all logs would take more than
 /// most_logged_by_all; then nothing is appended. A client that saw the active node die repeats its last PUT
 /// through another API (contract §5.1): the same bytes within repeat_window are then appended once, unless
-/// they recur anyway. The same bytes twice from one API are two lines.
+/// they recur anyway. The same bytes twice from one API are two lines. With an idempotency key, only a PUT with the
+/// key of the last one is a repeat, however old that is.
 [[nodiscard]] write_plan plan_log_append(const msg::view_ptr& view, const std::string& job,
                                          const std::string& method, std::string_view bytes,
                                          const log_writer& by);
