@@ -5,6 +5,7 @@
 #include "rebar/render/objects.hpp"
 #include "rebar/render/text_forms.hpp"
 #include "rebar/tokens/machine_tokens.hpp"
+#include "store/api_ca.hpp"
 #include "util/ip_text.hpp"
 
 #include <bit>
@@ -58,6 +59,16 @@ gt::value secure_provisioner_url(session& scope, gt::arguments) {
     throw gt::error("there is no file server with TLS; set the param " + std::string(provisioner_url_param) +
                     " to one");
   return scope.text(url);
+}
+
+/// Only a CA will do, because a machine keeps the file for years, through renewals and changes of the active node.
+gt::value api_ca(session& scope, gt::arguments) {
+  if (constexpr std::string_view param = "holdfast/api-ca"; scope.has_param(param))
+    return scope.param(param, false).value;
+  const auto ca = msg::read_api_ca(scope.asked().view);
+  if (!ca || !ca->is_issuing())
+    throw gt::error("this cluster has no API CA; run: holdfast system certs ca --use");
+  return scope.text(ca->cert + ca->kept);
 }
 
 gt::value param_as_is(session& scope, gt::arguments args) {
@@ -135,6 +146,7 @@ constexpr method<session> root_methods[] = {
      [](session& s, gt::arguments a) { return s.context().include(a[0].as_string(), a[1]); }},
     {"ApiURL", 0, [](session& s, gt::arguments) { return s.text(server_url(s, api_url_param, false)); }},
     {"ApiHostURL", 0, [](session& s, gt::arguments) { return s.text(server_url(s, api_url_param, true)); }},
+    {"ApiCA", 0, api_ca},
     {"ProvisionerAddress", 0, [](session& s, gt::arguments) { return s.text(server_address(s)); }},
     {"ProvisionerURL", 0, [](session& s, gt::arguments) { return s.text(provisioner_url(s)); }},
     {"ProvisionerHostURL", 0,
