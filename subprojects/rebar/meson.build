@@ -8,6 +8,7 @@ sources = files('src/content/backing_store.cpp', 'src/content/builtin_objects.cp
   'src/jobs/log_backlog.cpp', 'src/jobs/log_packs.cpp',
   'src/jobs/log_head.cpp', 'src/jobs/log_parts.cpp', 'src/jobs/machine_progress.cpp', 'src/jobs/machine_state.cpp',
   'src/jobs/task_list.cpp', 'src/kind_table.cpp', 'src/machines/machine_match.cpp', 'src/machines/machine_terms.cpp',
+  'src/machines/boot_progress.cpp', 'src/content/missing_content.cpp',
   'src/machines/pool_moves.cpp', 'src/network/address_owners.cpp', 'src/network/machine_addresses.cpp',
   'src/network/network_rules.cpp', 'src/newer_kinds.cpp', 'src/own_checks.cpp', 'src/params/param_checks.cpp',
   'src/params/param_schema.cpp', 'src/params/param_sources.cpp', 'src/params/param_values.cpp', 'src/params/schema_match.cpp',

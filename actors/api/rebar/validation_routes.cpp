@@ -9,6 +9,7 @@
 #include "objects/query/projection.hpp"
 #include "objects/validation.hpp"
 #include "rebar/boot/boot_audit.hpp"
+#include "rebar/content/missing_content.hpp"
 #include "rebar/grants/job_grants.hpp"
 #include "rebar/jobs/machine_state.hpp"
 #include "rebar/params/param_checks.hpp"
@@ -46,7 +47,8 @@ std::vector<std::string> audit_object(const kind& desc, std::string_view key, co
   return found;
 }
 
-std::vector<std::string> provisioning_findings(const msg::object_view& view) {
+std::vector<std::string> provisioning_findings(const msg::object_view& view, bool serves_boot_files,
+                                               msg::log_time now) {
   std::vector<std::string> out;
   const auto add = [&out](std::string_view rule, const std::string& what, const std::string& remedy) {
     out.push_back(msg::json_object().text("Rule", rule).text("What", what).text("Remedy", remedy).take());
@@ -77,11 +79,15 @@ std::vector<std::string> provisioning_findings(const msg::object_view& view) {
     }
     return true;
   });
+  for (const auto& found : {stalled_machines(view, now), missing_content(view, serves_boot_files)})
+    for (const auto& [rule, what, remedy] : found)
+      add(rule, what, remedy);
   return out;
 }
 
 /// `from` is "kind/key". A page ends after a share of the request's CPU time, so that a store of any size can be checked.
-std::string audit_page(const msg::view_ptr& view, std::string_view from, bool serves_boot_files) {
+std::string audit_page(const msg::view_ptr& view, std::string_view from, bool serves_boot_files,
+                       msg::log_time now) {
   constexpr std::size_t page_rows = 1000;
   const auto deadline = msg::thread_cpu_time() + std::chrono::milliseconds(100);
   const auto first_kind = from.substr(0, from.find('/'));
@@ -115,7 +121,8 @@ std::string audit_page(const msg::view_ptr& view, std::string_view from, bool se
   return msg::json_object()
       .raw("Defects", msg::json_list(rows))
       .raw("Boot", msg::json_list(boot))
-      .raw("Findings", from.empty() ? msg::json_list(provisioning_findings(*view)) : "[]")
+      .raw("Findings",
+           from.empty() ? msg::json_list(provisioning_findings(*view, serves_boot_files, now)) : "[]")
       .text("Next", next)
       .take();
 }
@@ -123,7 +130,9 @@ std::string audit_page(const msg::view_ptr& view, std::string_view from, bool se
 boost::asio::awaitable<net::http_response> get_validation(request_context& ctx) {
   const auto view = co_await ctx.view();
   const bool boots = ctx.first_loop().node.server.boot_port != 0;
-  auto audit = [&] { return audit_page(view, ctx.head().query_value("from").value_or(""), boots); };
+  auto audit = [&, now = ctx.shared.now()] {
+    return audit_page(view, ctx.head().query_value("from").value_or(""), boots, now);
+  };
   co_return json_response(co_await ctx.made(std::move(audit)));
 }
 

@@ -12,6 +12,7 @@
 #include "rebar/jobs/job_rules.hpp"
 #include "rebar/jobs/machine_progress.hpp"
 #include "rebar/kind_table.hpp"
+#include "rebar/machines/boot_progress.hpp"
 #include "rebar/network/machine_addresses.hpp"
 #include "rebar/network/network_rules.hpp"
 #include "rebar/own_checks.hpp"
@@ -56,6 +57,13 @@ std::optional<write_plan> check_deleted_reservation(transaction_draft& draft, co
   return std::nullopt;
 }
 
+std::optional<write_plan> forget_machine(transaction_draft& draft, const write_request& request,
+                                         std::string_view key, const json::value& machine) {
+  draft.expect_unchanged(boot_progress_prefix, key); // also if there is none: the boot port may be creating it
+  draft.remove(boot_progress_prefix, key);
+  return end_current_job(draft, request, key, machine);
+}
+
 void note_idle_plugin(std::string_view, json::value& plugin, json::allocator& memory) {
   if (json::array_at(plugin, "PluginErrors").empty())
     json::set_member(plugin, "PluginErrors", json::make_texts({"This server does not run plugins"}, memory), memory);
@@ -81,7 +89,7 @@ rules_table special_rules() {
         .warnings = machine_warnings,
         .audit = hardware_address_defects,
         .tolerates = keeps_running,
-        .deleting = end_current_job,
+        .deleting = forget_machine,
         .actions = {"updateTaskList", "token", "whoami"}}},
       {"params", {.written = seal_existing_values, .defects = param_defects, .warnings = param_warnings}},
       {"plugins", {.complete = note_idle_plugin, .defects = plugin_defects}},

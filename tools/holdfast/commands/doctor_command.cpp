@@ -110,6 +110,12 @@ std::vector<finding> with_object_defects(context& c, std::vector<finding> found)
           defects.push_back({"machines-trusted", findings::severity::warning, "", text(row, "What"), text(row, "Remedy")});
         else if (text(row, "Rule") == "machine-waiting")
           defects.push_back({"machine-waiting", findings::severity::warning, "", text(row, "What"), text(row, "Remedy")});
+        else if (text(row, "Rule") == "installer-loop")
+          defects.push_back({"installer-loop", findings::severity::warning, "", text(row, "What"), text(row, "Remedy")});
+        else if (text(row, "Rule") == "agent-missing")
+          defects.push_back({"agent-missing", findings::severity::warning, "", text(row, "What"), text(row, "Remedy")});
+        else if (text(row, "Rule") == "content-incomplete")
+          defects.push_back({"content-incomplete", findings::severity::warning, "", text(row, "What"), text(row, "Remedy")});
       from = text(page, "Next");
     } while (!from.empty() && defects.size() < most_listed);
     if (!from.empty())

@@ -52,6 +52,9 @@ inline constexpr rule rule_table[] = {
     {"boot-blocked"},
     {"machine-waiting"},
     {"machines-trusted"},
+    {"installer-loop"},
+    {"agent-missing"},
+    {"content-incomplete"},
     // A member.
     {"follower-behind", an_election, an_election},
     {"member-stalled", a_moment, an_election},

@@ -6,6 +6,7 @@
 #include "rebar/boot/images.hpp"
 #include "rebar/grants/assignments.hpp"
 #include "rebar/jobs/machine_state.hpp"
+#include "rebar/machines/boot_progress.hpp"
 #include "rebar/network/machine_addresses.hpp"
 #include "util/json_texts.hpp"
 
@@ -85,11 +86,13 @@ void follow_machine(transaction_draft& draft, const write_request& request, cons
   const bool booting = write.wanted.runnable || (before && !was.runnable && !status.starts_with("Hold") &&
                                                  status == json::text_at(*before, "PoolStatus"));
   const bool chose_tasks = write.wanted.tasks != was.tasks;
+  const bool by_machine = write.by_machine;
   const auto verdict = transition(before ? &was : nullptr, std::move(write), sources_in(draft));
   if (!verdict.refusal.empty())
     refuse_invalid(*request.desc, json::text_at(after, "Uuid"), {verdict.refusal});
   refuse_invalid(*request.desc, json::text_at(after, "Uuid"), unbootable_assignments(draft, was, verdict.list));
   put_task_list(verdict.list, after, memory);
+  note_assignment(draft, json::text_at(after, "Uuid"), was, verdict.list, by_machine, request.now);
   follow_addresses(draft, request, before, after, memory);
   follow_assignments(draft, request, before, after, memory, chose_tasks);
   follow_pool_status(draft.base(), after, memory, booting);
