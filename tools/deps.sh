@@ -14,7 +14,7 @@ build_packages=(g++ meson ninja-build pkgconf ccache lld git patch python3 pytho
   libcaf-dev 'libboost1.81-dev | libboost-dev (>= 1.81)' libssl-dev rapidjson-dev libspdlog-dev libfmt-dev libcli11-dev
   libre2-dev libwslay-dev libmnl-dev libcap-dev libncurses-dev libxxhash-dev libjemalloc-dev libarchive-dev
   'libboost-url1.81-dev | libboost-url-dev (>= 1.81)' libseccomp-dev
-  libnghttp2-dev libprotobuf-dev protobuf-compiler libsodium-dev libutf8proc-dev libyaml-dev zlib1g-dev doctest-dev
+  libnghttp2-dev libprotobuf-dev protobuf-compiler libsodium-dev libutf8proc-dev libyaml-dev zlib1g-dev libzstd-dev doctest-dev
   libbenchmark-dev)
 packaging_packages=(build-essential debhelper patchelf)
 service_packages=(dnsmasq-base ipxe nginx-light)
@@ -25,7 +25,7 @@ test_packages=(iptables iputils-arping tcpdump strace jq
   "${service_packages[@]}" haproxy busybox rclone)
 gate_packages=("${test_packages[@]}" clang libclang-rt-dev clang-format clang-tidy shellcheck mypy python3-venv
   python3-selenium 'chromium | chromium-browser' 'chromium-driver | chromium-chromedriver')
-soak_packages=("${guest_packages[@]}"
+soak_packages=("${guest_packages[@]}" fdisk openssh-client
   patroni python3-etcd postgresql lintian mmdebstrap debian-archive-keyring prometheus libyaml-cpp-dev) # the last builds earlier releases
 bench_packages=(keepalived wrk rsync syncthing postgresql
   nats-server redis-server time pacemaker pacemaker-cli-utils corosync resource-agents)

@@ -1,0 +1,29 @@
+// Follows one machine and runs its jobs.
+//
+// The state directory holds `lock`, `tasks/` and `state.json`, which has the fields of saved_state:
+//   {"BootID", "BootEnv", "Announced", "Power", "RebootedFor"}
+#pragma once
+
+#include "tools/agent/api_client.hpp"
+
+namespace holdfast::agent {
+
+struct agent_options {
+  std::string machine{}; ///< its UUID
+  std::string
+      boot_env{}; ///< the one that is running; empty: the machine's at the agent's first start after a boot
+  std::string context{};
+  std::string state_directory = "/var/lib/holdfast-agent";
+  std::string token_file{}; ///< rewritten when the token is renewed; empty: it is not renewed
+  bool rewind = false;
+  bool oneshot = false;
+  bool skip_power = false;
+};
+
+/// Returns the exit status. Throws std::runtime_error.
+int run_agent(api_client& client, const agent_options& options);
+
+/// A token of the machine that lasts three years.
+[[nodiscard]] response request_token(api_client& client, const std::string& machine);
+
+} // namespace holdfast::agent
