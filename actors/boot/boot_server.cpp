@@ -9,6 +9,7 @@
 #include "net/http/http_client.hpp"
 #include "net/http/http_target.hpp"
 #include "objects/name_rules.hpp"
+#include "rebar/machines/boot_progress.hpp"
 #include "rebar/render/render.hpp"
 #include "rebar/render/text_forms.hpp"
 #include "rebar/tokens/machine_tokens.hpp"
@@ -102,6 +103,28 @@ net::http_response rendered_response(net::http_head head, const std::string& tex
   out.content_type = "text/plain; charset=utf-8";
   out.body = text.substr(plan.from, plan.length);
   return out;
+}
+
+/// Streams it, because a copy for each client would take megabytes. Members of different releases have different agents,
+/// so there are no ranges: a resumed download could mix them.
+runtime::task send_agent(std::shared_ptr<net::http_exchange> exchange, std::string_view rest) {
+  net::http_response head;
+  head.status = http_status::ok;
+  head.content_type = "application/octet-stream";
+  head.headers = {{"Cache-Control", "no-store"}};
+  const auto size = rest.size();
+  std::function<boost::asio::awaitable<std::string>()> next =
+      [&rest]() -> boost::asio::awaitable<std::string> {
+    const auto piece = rest.substr(0, std::size_t{64} << 10);
+    rest.remove_prefix(piece.size());
+    co_return std::string(piece);
+  };
+  co_await exchange->respond_stream(std::move(head), size, std::move(next));
+}
+
+/// The count only serves a finding, so a refusal, as on a passive member, is ignored.
+runtime::task store_boot_count(std::shared_ptr<store_client> store, msg::transaction_ptr count) {
+  co_await store->write(std::move(count));
 }
 
 /// Measures until the response begins, because the length of a download depends on its size and its client.
@@ -234,6 +257,17 @@ runtime::task boot_server::run_metered(exchange_ptr exchange, std::function<void
   co_await workers_.run(client, exchange, spent, std::move(work), terms);
 }
 
+void boot_server::count_boot(net::http_exchange& exchange, const msg::view_ptr& view,
+                             const boot_template& script) const {
+  auto count = plan_boot_count(view, script.machine, script.boot_env);
+  if (!count)
+    return;
+  count->principal = "system";
+  count->time = parts_.now();
+  runtime::spawn(exchange.executor(), "count_boot",
+                 store_boot_count(parts_.store, std::make_shared<const msg::transaction>(std::move(*count))));
+}
+
 boost::asio::awaitable<boot_server::boot_content> boot_server::content_of(exchange_ptr exchange,
                                                                           std::string path, lookup find) {
   for (std::size_t links = 0; links <= most_boot_links; ++links) {
@@ -258,6 +292,8 @@ boost::asio::awaitable<boot_server::boot_content> boot_server::content_of(exchan
     co_await run_metered(exchange, std::move(render));
     if (file.path != source->path)
       co_return std::monostate();
+    if (file.path.ends_with(".ipxe") && exchange->head().method == net::http_method::get)
+      count_boot(*exchange, found.view, *source);
     if (file.link.empty())
       co_return std::move(file.content);
     path = std::move(file.link);
@@ -376,6 +412,8 @@ runtime::task boot_server::serve(exchange_ptr exchange, bool encrypted) {
   if (const auto* file = std::get_if<msg::file_record>(&content))
     co_return co_await send_stored(exchange, *file, encrypted);
   const auto* text = std::get_if<std::string>(&content);
+  if (text == nullptr && head.path == "/holdfast-agent")
+    co_return co_await send_agent(exchange, parts_.agent);
   auto response = text != nullptr ? rendered_response(head, *text)
                                   : boot_error(http_status::not_found,
                                                "No boot file has this path. For those of a machine, run: "

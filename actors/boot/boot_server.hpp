@@ -23,6 +23,7 @@ struct boot_parts {
   serving::node_state node;
   std::function<msg::log_time()> now;
   std::shared_ptr<void> life; ///< the end of the loop waits for its release
+  std::string_view agent{};   ///< the program at /holdfast-agent; static data
 };
 
 /// A refusal in plain text.
@@ -58,6 +59,8 @@ private:
   boost::asio::awaitable<located> locate(exchange_ptr exchange, std::string path, lookup find);
   /// `work` may be interrupted and begun again.
   runtime::task run_metered(exchange_ptr exchange, std::function<void()> work);
+  /// Does not wait for the write.
+  void count_boot(net::http_exchange& exchange, const msg::view_ptr& view, const boot_template& script) const;
   /// Renders templates and follows links.
   boost::asio::awaitable<boot_content> content_of(exchange_ptr exchange, std::string path, lookup find);
   boost::asio::awaitable<boot_content> entry_script(exchange_ptr exchange);

@@ -1,6 +1,6 @@
 # The daemon: its options, the layout of its base root, log and systemd, and what assembles the rooms. Tests reach all but main.
 daemon_deps = [node_dep, cluster_dep, consensus_dep, replay_dep, rebar_api_dep, boot_dep, etcd_dep, peer_dep, vip_dep, checkup_dep, health_dep,
-  rotation_dep, transfer_dep, standby_dep, jemalloc_dep, version_dep]
+  rotation_dep, transfer_dep, standby_dep, jemalloc_dep, version_dep, agent_image_dep]
 daemon_lib = static_library('holdfast_daemon',
   'access/node_certificate.cpp', 'access/service_access.cpp',
   'base_root.cpp',

@@ -1,6 +1,7 @@
 // The boot port and its actor, which exist only with --boot-port.
 #include "actors/boot/boot_actor.hpp"
 #include "actors/serving/actor_file_client.hpp"
+#include "tools/agent/static_image.hpp"
 #include "tools/holdfastd/service.hpp"
 #include "util/log_line.hpp"
 #include "util/wall_clock.hpp"
@@ -34,7 +35,8 @@ node::child_group service::boot_child() {
                           .files = std::make_shared<api::actor_file_client>(host_.ask(), files_.handle()),
                           .node = serving_,
                           .now = [] { return msg::log_time{msg::wall_ms()}; },
-                          .life = instances_};
+                          .life = instances_,
+                          .agent = agent::static_image()};
     const auto made =
         api::start_boot(host_.system(), directory_->open("boot", "node"), *boot_listener_, std::move(parts));
     feed_->subscribe(made.address());

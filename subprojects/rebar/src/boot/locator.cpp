@@ -34,7 +34,8 @@ std::optional<std::set<std::string>> owners_of_path(const msg::object_view& view
   constexpr std::string_view folder = "/machines/";
   constexpr std::string_view ending = ".ipxe";
   std::set<std::string> owners;
-  if (path == "/default.ipxe" || path == "/pxelinux.cfg/default" || path == "/grub/grub.cfg")
+  if (path == "/default.ipxe" || path == "/pxelinux.cfg/default" || path == "/grub/grub.cfg" ||
+      path == "/holdfast-agent")
     return owners;
   if (path.starts_with(folder)) {
     if (const auto key = path.substr(folder.size(), path.find('/', folder.size()) - folder.size());
