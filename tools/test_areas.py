@@ -10,7 +10,7 @@ AREAS = {
     ".": "",
     ".ci": "",
     "docs": "",
-    "docs/operate": "hosts/balancers",
+    "docs/operate": "hosts/balancers services/first_boot",
     "docs/recover": "recovery/runbooks recovery/local_access",
     "docs/start": "services/first_boot",
     "tests": "",  # a test is selected by its own files
@@ -69,6 +69,7 @@ AREAS = {
     "subprojects/util": "*/input_",
     "subprojects/wal": "storage/",
     "tools": "cli/demo_tarball",
+    "tools/agent": "provisioning/agent provisioning/starter",
     "tools/bench": "",
     "tools/chaos": "chaos/*.chaos chaos/simulation chaos/check_scenarios",
     "tools/holdfast": "cli/",
@@ -81,6 +82,7 @@ AREAS = {
     "tools/holdfast/etcd": "etcd/import_keys etcd/migration",
     "tools/holdfast/input": "cli/input_cli cli/packs files/changing_sources",
     "tools/holdfast/keys": "services/key",
+    "tools/holdfast/machines": "provisioning/agent.py provisioning/starter",
     "tools/holdfast/output": "cli/",
     "tools/holdfast/packs": "cli/packs cli/input_cli",
     "tools/holdfast/recovery": "recovery/ cluster/life_cycle",
@@ -94,7 +96,7 @@ AREAS = {
     "tools/holdfastd/crash": "monitoring/crash_reports",
     "tools/holdfastd/etcd": "etcd/",
     "tools/holdfastd/log": "monitoring/log_reader monitoring/monitoring",
-    "tools/package": "services/examples services/first_boot monitoring/alert_rules package/container",
+    "tools/package": "provisioning/starter services/examples services/first_boot monitoring/alert_rules package/container",
     "tools/pch": "",
     "tools/version": "",
 }

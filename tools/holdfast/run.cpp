@@ -6,6 +6,7 @@
 #include "tools/holdfast/commands/member_session.hpp"
 #include "tools/holdfast/commands/suggestion.hpp"
 #include "tools/holdfast/etcd/etcd_commands.hpp"
+#include "tools/holdfast/machines/machine_commands.hpp"
 #include "tools/holdfast/output/command_output.hpp"
 #include "tools/holdfast/output/names.hpp"
 #include "tools/holdfast/templates/render_command.hpp"
@@ -74,7 +75,9 @@ void add_commands(CLI::App& app, context& c, const std::vector<std::string>& arg
   add_template_upload_command(*app.get_subcommand("templates"), c);
   add_grant_commands(*app.get_subcommand("machines"), c);
   add_render_command(*app.get_subcommand("machines"), c);
+  add_reinstall_command(*app.get_subcommand("machines"), c);
   accept_machine_names(*app.get_subcommand("machines"));
+  add_agent_command(app, c);
   add_apply_command(app, c);
   add_content_commands(app, c);
   add_file_commands(app, c);

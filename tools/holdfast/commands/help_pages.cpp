@@ -20,7 +20,7 @@ struct help_section {
 constexpr help_section help_sections[] = {
     {"Cluster", "status doctor console ha journal vip trace actors support"},
     {"Data", "apply files isos contents backup restore prefs"},
-    {"Services", "kv etcd lock services run"},
+    {"Services", "kv etcd lock services run agent"},
     {"Server", "info logs events system objects wal completion help version"},
 };
 
