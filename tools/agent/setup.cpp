@@ -44,13 +44,15 @@ void install_service(api_client& client, const agent_options& options, const std
   const auto machine = client.get("machines/" + options.machine);
   const auto token = json::string_at(document_of(request_token(client, options.machine)), "Token");
   const auto current = json::string_at(machine, "BootEnv");
-  // Only a system on a disk keeps a unit, and the machine may already be on its way to another bootenv.
+  // Only a system on a disk keeps a unit.
   const auto boot_env =
       options.boot_env.empty() || is_installer(options.boot_env) ? "local" : options.boot_env;
-  if (current != boot_env && !is_installer(current) && options.boot_env.empty() && options.context.empty())
-    throw std::runtime_error("the machine's bootenv is " + current +
-                             ", so the agent would reboot it. If this system is " + current +
-                             ", add --bootenv " + current + "; if it is not, add --bootenv local");
+  // After a restore, the record of a machine in production may still name its installer.
+  if (current != boot_env && options.boot_env.empty() && options.context.empty())
+    throw std::runtime_error(
+        "the machine's bootenv is " + current + ", and the agent would reboot it into that. To " +
+        "keep this system, run: holdfast machines update " + options.machine +
+        R"( '{"Workflow": "", "Stage": "local"}' --force. Otherwise name the running bootenv with --bootenv)");
   const auto root = std::filesystem::absolute(root_text);
   const auto& server = client.options();
   std::string endpoints;
