@@ -30,7 +30,7 @@ while read -r name path; do
   install -m 644 "/usr/share/doc/${package%:*}/copyright" "$licences/${package%:*}.copyright"
   dpkg-query -W -f="$name"' ${Package} ${Version} (source: ${source:Package} ${source:Version})\n' "$package" >>"$licences/LIBRARIES"
 done <<<"$libraries"
-for package in rapidjson-dev libcli11-dev; do # compiled into the programs
+for package in rapidjson-dev libcli11-dev libc6; do # compiled into the programs, and libc6 into the agent
   install -m 644 "/usr/share/doc/$package/copyright" "$licences/$package.copyright"
 done
 cp -r /usr/share/common-licenses "$licences/" # the copyright files refer to these texts
