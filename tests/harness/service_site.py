@@ -72,6 +72,13 @@ class ServiceServer(Server):
         send_signal(self.processes(), signal.SIGSTOP)
         send_signal(self.processes(), signal.SIGKILL)
 
+    def power_on(self):
+        sh(f"ip -n {self.rig.ns(self.k)} addr del {self.rig.cidr} dev c0", check=False)
+        self.rig.cut(self.k, on=False)
+        self.start()
+        for name in self.runners:
+            self.start_runner(name)
+
     def push(self, prefix, files, options="--wait --timeout 2m"):
         folder = self.system / f"push-{os.urandom(4).hex()}"
         for name, text in files.items():
