@@ -3,7 +3,7 @@
 
     demo_netboot.py [DAEMON CLI]      without arguments, it installs what it needs and builds both
 
-The cluster is set up by the commands of docs/start/first-boot.md. The guests have no disk and no route beyond the demo's namespaces.
+The cluster is set up by the commands of docs/operate/custom-bootenv.md. The guests have no disk and no route beyond the demo's namespaces.
 """
 import os
 import pathlib
@@ -75,7 +75,7 @@ def main(daemon: str, cli: str) -> None:
     say("Three servers in network namespaces form a cluster")
     with service_site(daemon, cli, default_timings=True) as site:
         sh(f"ip -n {site.rig.prefix}-sw tuntap add guest mode tap && ip -n {site.rig.prefix}-sw link set guest master brC up")
-        say("They follow docs/start/first-boot.md; the demo stands in for apt and systemd")
+        say("They follow docs/operate/custom-bootenv.md; the demo stands in for apt and systemd")
         guide = Guide(site, installer, echo=True)
         guide.set_up()
         active = site.holder()

@@ -32,6 +32,8 @@ job-history     15  400,000 jobs with 3 KB logs and default settings
 liveness        20  500 simulated runs in which a healed majority must serve
 partial         45  every actor and resource fails on one, two and all members
 netboot         15  BIOS and UEFI guests boot the Debian installer before and after a failover
+installation    90  guests are discovered, get Debian 12 and 13, and run a task, through power losses
+agent           20  agents run tasks that print without pause through 100 failovers
 presets         10  the simulator, and every fault around the virtual IP, with the lan and wan timings
 races           45  the daemon under ThreadSanitizer
 fresh-root      90  demo, gate, packages and tarball in minimal Debian 12 and 13 roots
@@ -195,6 +197,10 @@ run_part() {
         integration vip/vip_faults.py --timing "$preset" --part faults
       done ;;
     netboot) step python3 tools/demo_netboot.py "$daemon" "$cli" ;;
+    installation)
+      step python3 tests/soak/installation.py "$daemon" "$cli" build/debian-cache 12 BIOS
+      step python3 tests/soak/installation.py "$daemon" "$cli" build/debian-cache 13 UEFI ;;
+    agent) integration provisioning/agent_failover.py "$cli" --kills 100 --seed "$seed" ;;
     races) step tools/races.sh --swarm "$(($(share 6 3600) / 60))" ;;
     fresh-root) step tests/package/fresh_root.sh ;;
     simulator) step "$build/subprojects/raft/sim/raft_sim" --for "$(share 5 $longest_sim)s" --jobs 2 --seed-base "$seed" --timing default ;;

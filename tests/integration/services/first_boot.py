@@ -1,9 +1,9 @@
-"""The commands of docs/start/first-boot.md lead to a machine that can boot, also after the active host has lost power.
+"""The commands of docs/start/first-boot.md and docs/operate/custom-bootenv.md lead to machines that can boot, also after a power loss.
 
     first_boot.py DAEMON CLI
 
 A DHCP client and curl request what iPXE and the installer would. Small files stand in for Debian's kernel and initrd.
-tools/demo_netboot.py boots real guests from the same commands.
+tools/demo_netboot.py and tests/soak/installation.py boot real guests from the same commands.
 """
 import random
 import re
@@ -80,15 +80,36 @@ def check_exits(site, mac):
     expect(re.search(r"^exit\b", script, re.M) and not re.search(r"^(kernel|chain)\b", script, re.M), script)
 
 
+def check_tutorial(site, guide, server):
+    """The real agent registers the machine. Its installation is left to the soak."""
+    server.ask(f"machines destroy {NAME}")
+    (site.folder / "id_ed25519.pub").write_text("ssh-ed25519 AAAAC3NzaC1lZDI1NTE5 root@server-1\n")
+    (guide.installer / "initrd.gz").rename(guide.installer / "initrd.img")
+    guide.run("Load the starter pack", server)
+    expect("/starter/boot.sh" in boot_script(site, MAC), "an unknown machine does not boot into discovery")
+    url = f"http://{site.rig.vip}:8091"
+    (site.folder / "agent").write_bytes(download(f"{url}/holdfast-agent"))
+    script = b"export RS_CA=ca.crt\n" + download(f"{url}/starter/settings.sh") + f"\nchmod +x agent; ./agent register {MAC}".encode()
+    subprocess.run(["sh", "-e"], input=script, cwd=site.folder, check=True, timeout=DEADLINE)
+    listed = guide.run("Discover the machine", server)
+    expect(re.search(r"m-525400123456 +10\.77\.0\.1\d\d +discover", listed), listed)
+    guide.shell(server, guide.commands("Install Debian").splitlines()[0])
+    guide.run("Install it again", server, typed="y\n")
+    found = re.search(r"^kernel --timeout \d+ (\S+) .*script=(\S+).*^initrd --timeout \d+ (\S+)", boot_script(site, MAC), re.M | re.S)
+    expect(b"starter-debian-12-install" in download(found[2]), "the machine does not boot into its installer")
+    expect([download(found[1]), download(found[3])] == list(IMAGES.values()), "the kernel or the initrd differs")
+
+
 def main():
     for program in ("dnsmasq", "busybox", "curl"):
         need_program(program)
     with service_site(*sys.argv[1:3]) as site:
         site.rig.plug(site.rig.client, 0, "d0", "brC")
         sh("sysctl -qw net.ipv4.conf.all.arp_ignore=1")
+        (site.folder / "installer").mkdir()
         for name, content in IMAGES.items():
-            (site.folder / name).write_bytes(content)
-        guide, first = Guide(site, site.folder), site.servers[0]
+            (site.folder / "installer" / name).write_bytes(content)
+        guide, first = Guide(site, site.folder / "installer"), site.servers[0]
         guide.set_up()
         printed = guide.run("Add the machine", first)
         expect(printed.endswith(check_installs(site, first, NAME, MAC)), f"the guide's curl command printed another script:\n{printed}")
@@ -102,7 +123,8 @@ def main():
         guide.run("Boot from disk afterwards", successor)
         check_exits(site, MAC)
         check_installs(site, successor, "web2", OTHER_MAC)
-        expect(not guide.unused, f"the commands of {guide.unused} did not run")
+        check_tutorial(site, guide, successor)
+        expect(guide.unused == {"Log in"}, f"the commands of {guide.unused} did not run")
     print(f"the commands of {len(guide.sections)} sections work")
 
 
