@@ -20,7 +20,7 @@ keep=no
 variant=
 tarball=
 addresses=(127.0.0.11 127.0.0.12 127.0.0.13)
-virtual=192.0.2.11 # of the load balancer a real cluster would stand behind
+virtual=127.0.0.10 # a placeholder for the load balancer of a real cluster
 build=${HOLDFAST_DEMO_BUILD:-$PWD/build/test} # a build that is there already may be named
 work=
 pids=()
@@ -135,17 +135,16 @@ form() {
   for n in 0 1 2; do start $n; done
   for n in 0 1 2; do wait_up $n; done
   say "The first becomes a cluster, the others join it"
-  show "${addresses[0]}" system ha enroll "$(url 0)" rocketskates r0cketsk8ts ConsensusAddr "${addresses[0]}:8093" \
-    HaID demo LoadBalanced true VirtAddr "$virtual" >/dev/null
+  show "${addresses[0]}" ha init --name demo --load-balancer "$virtual" --no-join-token >/dev/null
   for n in 1 2; do
-    show "${addresses[0]}" system ha enroll "$(url $n)" rocketskates r0cketsk8ts ConsensusAddr "${addresses[$n]}:8093" \
-      >/dev/null
+    echo "\$ holdfast ha join-token | holdfast -E $(url $n) ha join -"
+    cli "${addresses[0]}" ha join-token | cli "${addresses[$n]}" ha join - >/dev/null
   done
-  show "${addresses[0]}" -F table -J ConsensusID,ConsensusAddr,Passive,Offline system ha peers
+  show "${addresses[0]}" ha peers -F table -J Name,ConsensusAddr,Passive,Offline
 }
 
 active() { # number of the active node, as a living one tells it
-  local n id
+  local n
   for _ in $(seq 300); do
     for n in 0 1 2; do
       if curl -sk --noproxy '*' --max-time 1 -o /dev/null -f "https://${addresses[$n]}:8092/health/active"; then echo $n; return; fi
@@ -201,7 +200,7 @@ come_back() {
   done
   for n in 0 1 2; do echo "${addresses[$n]}  ${sums[n]}"; done
   [ "$equal" = yes ] || { echo "the files differ" >&2; exit 1; }
-  show "${addresses[0]}" -F table -J ConsensusID,SyncedIndex,Chain system ha verify
+  show "${addresses[0]}" ha verify -F summary
 }
 
 farewell() {

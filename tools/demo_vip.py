@@ -16,7 +16,7 @@ import time
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 sys.path.insert(0, str(ROOT / "tests" / "harness"))
 import _paths  # noqa: E402, F401
-from harness import Workplace  # noqa: E402
+from harness import Workplace, wait_for  # noqa: E402
 from vip_rig import Rig, VipCluster, Watch, Writer  # noqa: E402
 
 
@@ -24,10 +24,28 @@ def say(text):
     print(f"\n\033[1m{text}\033[0m", flush=True)
 
 
-def show(cli, endpoint, work):
-    print(f"$ holdfast -E {endpoint} vip status")
-    env = {**os.environ, "RS_ENDPOINT": endpoint, "RS_TOKEN_CACHE": str(work / "tokens")}
-    subprocess.run([cli, "vip", "status"], env=env, check=False)
+def show(cli: str, work: pathlib.Path, address: str, words: str, given: str = "") -> str:
+    """Prints a command, runs it with `given` as its input, and returns its output."""
+    endpoint = f"https://{address}:8092"
+    print(f"$ holdfast -E {endpoint} {words}", flush=True)
+    env = {**os.environ, "RS_TOKEN_CACHE": str(work / "tokens")}
+    done = subprocess.run([cli, "-E", endpoint, *words.split()], env=env, input=given, stdout=subprocess.PIPE, text=True, check=False)
+    if done.returncode:
+        sys.exit(f"demo_vip.py: holdfast {words} exited with {done.returncode}")
+    return done.stdout
+
+
+def form(cluster: VipCluster, cli: str) -> None:
+    work, first = cluster.workplace.path, cluster.node(1)
+    for node in cluster.nodes:
+        node.start(wait=False)
+    for node in cluster.nodes:
+        wait_for(node.ready, 40, f"node {node.k} to serve")
+    show(cli, work, first.address, f"ha init --name demo --vip {cluster.rig.cidr} --address {first.consensus} --no-join-token")
+    token = show(cli, work, first.address, "ha join-token")
+    for node in cluster.nodes[1:]:
+        show(cli, work, node.address, f"ha join - --address {node.consensus}", token)
+    cluster.ids = {node.state_file()["ConsensusID"]: node for node in cluster.nodes}
 
 
 def build():
@@ -46,12 +64,14 @@ def build():
 
 
 def main(daemon, cli):
+    cli = os.path.abspath(cli)
     with Rig(3) as rig, Workplace(os.path.abspath(daemon)) as workplace:
         say(f"Three nodes on a bridge, a client beside them, {rig.cidr} as their virtual address")
-        cluster = VipCluster(rig, workplace).form()
+        cluster = VipCluster(rig, workplace)
+        form(cluster, cli)
         active = cluster.active()
         print(f"node {active.k} ({active.address}) is active and holds {rig.vip}")
-        show(os.path.abspath(cli), f"https://{rig.vip}:8092", workplace.path)
+        print(show(cli, workplace.path, rig.vip, "vip status -F summary"), end="")
         watch = Watch(rig, workplace.path / "holders.jsonl")
         writer = Writer(rig, workplace.path / "writes.jsonl")
         try:

@@ -4,6 +4,7 @@
 """
 import os
 import pathlib
+import re
 import subprocess
 import sys
 import tarfile
@@ -30,4 +31,6 @@ with tempfile.TemporaryDirectory() as scratch:
         done = subprocess.run([DEMO, "--from", name], cwd=folder, env=environment, capture_output=True, text=True, timeout=3 * DEADLINE)
         contains(done.stderr + done.stdout, text)
         equal(done.returncode, status)
+        if status == 0:  # it teaches the commands of the manual
+            equal(re.findall(r"\bha (init|join|enroll) ", done.stdout), ["init", "join", "join"])
         equal([*folder.glob("used-*"), *folder.glob("holdfast-demo.*")], [])
