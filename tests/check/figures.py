@@ -2,6 +2,7 @@
 """A missed target does not fail the test that reports it, and the bench shows it as missed.
 
 The report fills every table of the manual, marks the figures of a second run, and refuses a run that does not support the page.
+Each cell has its own figure and range, a lost comparison keeps its row, and the page has the settings of every peer.
 """
 import contextlib
 import io
@@ -33,8 +34,8 @@ rows = [(row["name"], row["holdfast"]["median"], row["unit"], row["met"]) for ro
 assert rows == [("failover", 750, "ms", False), ("writes {small}", 300, "1/s", True)], rows
 
 
-def run_of(sections: set[str], ours: float = 1, without: str = "", zero: float = 0) -> Json:
-    """Has every row that the layout selects from these sections."""
+def run_of(sections: set[str], ours: float = 1, without: str = "", zero: float = 0, factors: tuple[float, ...] = (1,)) -> Json:
+    """Has every row that the layout selects from these sections, with a sample for each factor."""
     made = Table()
     wanted = {(one.section, one.name, one.peer): zero if one in ZEROS else ours for one in figures() + ZEROS if one.section in sections}
     with contextlib.redirect_stdout(io.StringIO()):
@@ -44,7 +45,8 @@ def run_of(sections: set[str], ours: float = 1, without: str = "", zero: float =
             if indented:
                 made.add(name, "ms", [value])  # its parent, without the peer that other figures select
             if name != without:
-                made.add("  CPU" + indented if indented else name, "ms", [value], [4], peer=peer.replace("*", "3"))
+                samples = ([median * factor for factor in factors] for median in (value, 4))
+                made.add("  CPU" + indented if indented else name, "ms", *samples, peer=peer.replace("*", "3"))
     return {"rows": made.rows, "command": "bench.py", "version": "holdfastd 9.9.9", "optimization": "-O2", "failed": [], "quick": False,
             "peers": dict.fromkeys(VERSION_COMMANDS, "8.8"), "machine": dict.fromkeys(("cores", "cpu", "memory_gb", "kernel"), "some")}
 
@@ -57,7 +59,13 @@ def refusal(*runs: Json) -> str:
     return ""
 
 
-page = DOCUMENTS[0].read_text()
+def table_rows(document: str) -> list[list[str]]:
+    """The cells of the generated tables, without their heads."""
+    lines = [line for block in BLOCK.finditer(document) if block[1] != "setup" for line in block[0].splitlines()[3:]]
+    return [[cell.strip() for cell in line.split("|")[1:-1]] for line in lines]
+
+
+page, readme = (path.read_text() for path in DOCUMENTS)
 shown = manual_sections()
 assert shown <= set(SECTIONS), shown - set(SECTIONS)
 assert sorted(BLOCK.findall(page)) == sorted(["setup", *TABLES]), "a table has no place on the page, or two"
@@ -80,6 +88,21 @@ without_table = Report([run_of(shown - {"etcd-client"})], {"etcd-client"}).fille
 for section, appears in (("kv", False), ("etcd-client", True)):
     assert ("| Puts of 16 KiB |" in Update([run_of({section})], without_table).filled(without_table)) == appears, section
 assert "Lock hand-off |" not in Report([run_of(shown - {"kv"})], {"kv"}).filled(page)
+
+sampled = run_of(shown, ours=8, factors=(0.75, 1, 1.25))
+ranged = Report([sampled], set()).filled(page)
+assert "| Lock hand-off | 8.00 ms [6.00–10.0] | etcd 8.8: 4.00 ms [3.00–5.00] | 2.00× |" in ranged, ranged
+assert "| Puts of 16 KiB | 8.00 [6.00–10.0] (2.00×) |" in ranged and ranged.count("Brackets") == 1, ranged
+for label, *cells in table_rows(ranged):
+    assert all(re.fullmatch(r"|unbounded|[\d.]+×|.*\d \S* ?\[[\d.]+–[\d.]+\].*", cell) for cell in cells), f"{label} lacks a range: {cells}"
+assert [row[0] for row in table_rows(ranged)] == [row[0] for row in table_rows(filled)], "the rows depend on who wins"
+assert "| Lock hand-off | 8.00 ms | etcd 8.8: 4.00 ms | 2.00× |" in Report([sampled], set()).filled(readme), "the README has only medians"
+partly = Update([run_of({"kv"}, factors=(0.75, 1, 1.25))], page).filled(page)
+assert "| Lock hand-off | 1.00 ms [0.75–1.25]<sup>" in partly and partly.count("Brackets") == updated.count("Brackets") == 1, partly
+for label, *cells in table_rows(page) + table_rows(readme):
+    assert all(re.search(r"^$|^unbounded$|\d", cell) for cell in cells), f"{label} refers to a figure instead of giving it: {cells}"
+settings = page.partition("## Peer settings")[2].partition("\n## ")[0]
+assert not (unnamed := [name for name in VERSION_COMMANDS if name not in settings]), f"the page lacks the settings of {unnamed}"
 
 assert "no run has the section kv" in refusal(run_of(shown - {"kv"}))
 assert "no row 'lock hand-off" in refusal(run_of(shown, without="lock hand-off to one waiter"))

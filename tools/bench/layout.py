@@ -9,7 +9,8 @@ class Figure(NamedTuple):
     section: str
     name: str  # may have one `*`; an indented row is named "row before it/its own name"
     peer: str = "*"
-    text: str = RELATIVE  # may also use {unit}, {match} for what the `*` of the name matched, and a peer's name for its version
+    text: str = RELATIVE  # may also use {match} for what the `*` of the name matched, and a peer's name for its version
+    with_unit: bool = False
 
 
 Row = list[str | Figure]
@@ -22,7 +23,7 @@ class Table(NamedTuple):
 
 
 def headline(label: str, section: str, name: str, peer: str, shown: str) -> Row:
-    return [label, *(Figure(section, name, peer, text) for text in ("{ours}{unit}", shown + ": {theirs}{unit}", RATIO))]
+    return [label, *(Figure(section, name, peer, text, with_unit=True) for text in (OURS, f"{shown}: {THEIRS}", RATIO))]
 
 
 def compared(label: str, section: str, name: str, peer: str = "etcd*") -> Row:
@@ -97,7 +98,7 @@ TABLES = {
         headline("Key puts, 64 clients", "kv", "key put, 64 clients", "etcd*", "{etcd}"),
         headline("Linearizable key gets", "kv", "linearizable key get, 64 clients", "etcd*", "{etcd}"),
         headline("Failover after `kill -9`", "failover", KILLED, "etcd", "{etcd}, defaults"),
-        ["The same, equal election timeouts", "unchanged", *headline("", "failover", KILLED, EQUAL, "{etcd}")[2:]],
+        headline("The same, equal election timeouts", "failover", KILLED, EQUAL, "{etcd}"),
         headline("Virtual IP failover, partition", "vip", "partition, until the next write", DEFAULTS, "{keepalived}"),
         headline("The same, `--timing lan`", "presets", "lan: partition to the next write", TUNED, "{keepalived}, tuned"),
         headline("Service takeover, partition", "services", "service takeover after a partition", "Pacemaker", "{Pacemaker}"),

@@ -6,6 +6,7 @@
 What follows a line `<!-- bench: NAME -->`, up to the next empty line, is replaced with that table of layout.py, or for `setup` with the
 run's hardware, build, command and peers. Nothing is written if a row is missing. Further runs add or replace whole sections, and each
 of their figures is marked. With --update, all given runs are further ones, and the rows of other sections stay as they are.
+Only a document with a `setup` gets marks and ranges, because that block explains them.
 """
 import argparse
 import json
@@ -22,6 +23,8 @@ from plot import svg  # noqa: E402
 
 DOCUMENTS = [HERE.parents[1] / "docs/reference/performance.md", HERE.parents[1] / "README.md"]
 BLOCK = re.compile(r"^<!-- bench: (\S+) -->\n(?:.+\n)*", re.M)
+RANGE = re.compile(r" \[[\d,.]+–[\d,.]+\]")
+BRACKETS = "Brackets hold the lowest and the highest sample."
 Json = dict[str, Any]
 
 
@@ -31,6 +34,12 @@ class Unfit(Exception):
 
 def number(value: float) -> str:
     return f"{value:,.0f}" if value >= 100 else f"{value:.1f}" if value >= 10 else f"{value:.2f}"
+
+
+def measurement(samples: Json, unit: str = "") -> str:
+    """The median, and the range if there are several samples."""
+    spread = f" [{number(samples['min'])}–{number(samples['max'])}]" if samples["samples"] > 1 else ""
+    return f"{number(samples['median'])}{unit}{spread}"
 
 
 def ratio(row: Json) -> str:
@@ -87,9 +96,10 @@ class Report:
 
     def cell(self, figure: Figure, row: Json) -> str:
         run = self.source[figure.section]
-        fields = peers(run) | {"ours": number(row["holdfast"]["median"]), "unit": row["unit"] if row["unit"] == "/s" else " " + row["unit"]}
+        unit = "" if not figure.with_unit else row["unit"] if row["unit"] == "/s" else " " + row["unit"]
+        fields = peers(run) | {"ours": measurement(row["holdfast"], unit)}
         if row["ratio"]:
-            fields |= {"theirs": number(row["peer"]["median"]), "ratio": ratio(row)}
+            fields |= {"theirs": measurement(row["peer"], unit), "ratio": ratio(row)}
         try:
             return f"{figure.text.format_map(fields)}{self.mark(run)}"
         except KeyError as missing:
@@ -124,6 +134,7 @@ class Report:
             return f"{run['version']}{built}{machine}{beside}: `{run['command']}`."
         first, *further = self.runs
         return [f"{'Unmarked' if further else 'All'} figures come from one run of {described(first)}",
+                f"{BRACKETS} A figure without them is a single measurement, or a ratio of medians.",
                 *(f"- {self.mark(run)} A separate run of {described(run)}" for run in further)]
 
     def check_zeros(self) -> None:
@@ -141,7 +152,7 @@ class Report:
         text, blocks = BLOCK.subn(block, document)
         if not blocks:
             raise Unfit("a document has no line '<!-- bench: NAME -->'")
-        return text if "<!-- bench: setup -->" in text else re.sub(r"<sup>[a-z]</sup>", "", text)  # only `setup` explains marks
+        return text if "<!-- bench: setup -->" in text else RANGE.sub("", re.sub(r"<sup>[a-z]</sup>", "", text))
 
 
 class Update(Report):
@@ -177,7 +188,8 @@ class Update(Report):
             others = [text for name, text in peers(run).items() if name.lower() in used]
             beside = f", beside {', '.join(others)}" if others else ""
             return f"{run['version']} built with `{run['optimization']}` on {hardware(run)}{beside}: `{run['command']}`."
-        return [present[0].replace("All figures", "Unmarked figures"), *present[1:],
+        legend = [] if any(BRACKETS in line for line in present) else [BRACKETS]
+        return [present[0].replace("All figures", "Unmarked figures"), *legend, *present[1:],
                 *(f"- {self.mark(run)} A separate run of {described(run)}" for run in self.runs)]
 
 
