@@ -11,9 +11,6 @@
 namespace holdfast::agent {
 namespace {
 
-/// Without a newer token, the agent would stop after three years. It can be offline for all but this much of them.
-constexpr std::chrono::days renewal_age{30};
-
 machine_facts facts_of(const json::value& machine, const std::string& context) {
   const auto boot_env = json::string_at(machine, "BootEnv");
   const auto* meta = json::object_at(machine, "Meta");
@@ -34,6 +31,7 @@ public:
   int run() {
     lock_directory();
     read_machine(false);
+    check_boot_env(client_, options_.boot_env);
     load_state();
     if (const auto job = current_job(); json::text_at(job, "State") == "running")
       report_interruption(client_, job);
@@ -52,20 +50,19 @@ public:
 private:
   void lock_directory() {
     std::filesystem::create_directories(directory_);
-    lock_ = net::unique_fd(::open((directory_ / "lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+    lock_ = net::unique_fd(::open((directory_ / "agent.lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
     if (!lock_.valid())
       throw std::system_error(errno, std::generic_category(),
                               "cannot write to --state-dir " + directory_.string());
     if (::flock(lock_.get(), LOCK_EX | LOCK_NB) != 0)
       throw std::runtime_error("another agent is using " + directory_.string() +
                                ": stop it, or choose another --state-dir");
-    std::error_code ignored;
-    std::filesystem::remove_all(directory_ / "tasks", ignored);
+    remove_task_directories(directory_ / "runner");
   }
 
   void load_state() {
     state_.boot_id = read_line("/proc/sys/kernel/random/boot_id") + ' ' + options_.machine;
-    if (const auto saved = json::parse(read_text(directory_ / "state.json"))) {
+    if (const auto saved = json::parse(read_text(directory_ / "agent.json"))) {
       state_.rebooted_for = json::text_at(*saved, "RebootedFor");
       if (json::text_at(*saved, "BootID") == state_.boot_id) {
         state_.boot_env = json::text_at(*saved, "BootEnv");
@@ -83,7 +80,7 @@ private:
   /// A full disk must not stop the agent, because a task or a reinstall may be the repair. False: it was not saved.
   bool save_state() {
     try {
-      replace_text(directory_ / "state.json",
+      replace_text(directory_ / "agent.json",
                    R"({"BootID":)" + json::quoted(state_.boot_id) + R"(,"BootEnv":)" +
                        json::quoted(state_.boot_env) + R"(,"Announced":)" +
                        (state_.announced ? "true" : "false") + R"(,"Power":)" + json::quoted(state_.power) +
@@ -177,7 +174,7 @@ private:
         json::text_at(job, "BootEnv") != state_.boot_env) // it has changed since it was read
       return true;
     const auto result =
-        run_job(client_, job, directory_ / "tasks", [this](const outcome& one) { prepare_end(one); });
+        run_job(client_, job, directory_ / "runner", [this](const outcome& one) { prepare_end(one); });
     if (result && !result->request.empty())
       exit_status_ = state_.power.empty() ? 0 : power(state_.power);
     return result.has_value();
@@ -239,14 +236,14 @@ private:
     return 0;
   }
 
+  /// Without it, the agent would stop for good when its token expires.
   void renew_token() {
     if (options_.token_file.empty() || steady_clock::now() < next_renewal_)
       return;
     next_renewal_ = steady_clock::now() + std::chrono::days(1);
     try {
-      const auto age = std::chrono::file_clock::now() - std::filesystem::last_write_time(options_.token_file);
       // An operator may have put another token there for the next start.
-      if (std::chrono::abs(age) < renewal_age || read_line(options_.token_file) != client_.options().token)
+      if (read_token(options_.token_file) != client_.options().token)
         return;
       auto token = json::string_at(document_of(request_token(client_, options_.machine)), "Token");
       replace_text(options_.token_file, token + '\n', 0600);
@@ -275,6 +272,22 @@ private:
 
 int run_agent(api_client& client, const agent_options& options) {
   return agent_loop(client, options).run();
+}
+
+void check_boot_env(api_client& client, const std::string& name) {
+  if (!name.empty() && client.send({"GET", "bootenvs/" + url_encoded(name)}).status == http_status::not_found)
+    throw std::runtime_error("the bootenv " + name + " does not exist: correct --bootenv or RS_BOOTENV");
+}
+
+std::string read_token(const std::string& file) {
+  auto text = read_line(file);
+  if (const auto printed = json::parse(text); printed && printed->IsObject())
+    text = json::string_at(*printed, "Token");
+  text.erase(0, text.find_first_not_of("\xEF\xBB\xBF \t\r\n")); // a byte order mark or white space
+  if (text.empty())
+    throw std::runtime_error("--token-file " + file + " is missing or has no token: write the output of " +
+                             "`holdfast machines token NAME ttl 3y` there");
+  return text;
 }
 
 response request_token(api_client& client, const std::string& machine) {

@@ -1,6 +1,6 @@
 // Follows one machine and runs its jobs.
 //
-// The state directory holds `lock`, `tasks/` and `state.json`, which has the fields of saved_state:
+// The state directory holds `agent.lock`, `runner/` and `agent.json`, which has the fields of saved_state:
 //   {"BootID", "BootEnv", "Announced", "Power", "RebootedFor"}
 #pragma once
 
@@ -23,6 +23,10 @@ struct agent_options {
 /// Returns the exit status. Throws std::runtime_error.
 int run_agent(api_client& client, const agent_options& options);
 
+/// The agent would reboot its host out of a misspelled one. Throws std::runtime_error.
+void check_boot_env(api_client& client, const std::string& name);
+/// The file holds the token alone, or the JSON that `machines token` prints. Throws std::runtime_error.
+[[nodiscard]] std::string read_token(const std::string& file);
 /// A token of the machine that lasts three years.
 [[nodiscard]] response request_token(api_client& client, const std::string& machine);
 

@@ -52,10 +52,13 @@ json::document document_of(const response& reply) {
 api_client::api_client(server_options options) : options_(std::move(options)) {
   if (options_.endpoints.empty())
     throw std::runtime_error("the agent needs the cluster's URL as --endpoint or RS_ENDPOINT");
-  if (options_.token.empty() ||
-      std::ranges::any_of(options_.token, [](char c) { return c <= ' ' || c > '~'; }))
+  if (options_.token.empty())
     throw std::runtime_error("the agent needs a token as RS_TOKEN or in --token-file: get one with "
                              "`holdfast machines token NAME ttl 3y -F summary`");
+  if (std::ranges::any_of(options_.token, [](char c) { return c <= ' ' || c > '~'; }))
+    throw std::runtime_error(
+        "the token has a space, a line break or text that is not ASCII: give it on one line, "
+        "and save a --token-file as UTF-8");
   options_.trust.check();
   for (const auto& url : options_.endpoints)
     connections_.emplace_back(url, options_.trust);

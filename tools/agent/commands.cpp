@@ -22,7 +22,7 @@ struct invocation {
                                "`holdfast machines show NAME -F summary -J Uuid`");
     auto server = host.server();
     if (!options.token_file.empty())
-      server.token = read_line(options.token_file);
+      server.token = read_token(options.token_file);
     catch_stop_signals();
     return api_client(std::move(server));
   }
@@ -30,7 +30,7 @@ struct invocation {
   /// For commands that a person or a script waits for.
   [[nodiscard]] api_client impatient_client(bool needs_machine = true) const {
     auto out = client(needs_machine);
-    out.give_up_after(std::chrono::seconds(60));
+    out.give_up_after(std::chrono::seconds(20));
     return out;
   }
 

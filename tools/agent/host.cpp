@@ -157,6 +157,19 @@ std::optional<int> child_process::status(bool wait) {
   return status_;
 }
 
+void kill_processes_with(const std::string& variable) {
+  std::error_code ignored;
+  for (const auto& entry : std::filesystem::directory_iterator("/proc", ignored)) {
+    const auto name = entry.path().filename().string();
+    if (name.find_first_not_of("0123456789") != std::string::npos)
+      continue;
+    std::ifstream environment(entry.path() / "environ");
+    for (std::string one; std::getline(environment, one, '\0');)
+      if (one == variable && std::stoi(name) != ::getpid())
+        ::kill(std::stoi(name), SIGKILL);
+  }
+}
+
 void run_command(const std::vector<std::string>& arguments) {
   if (child_process(arguments, "/", {}, STDERR_FILENO).status(true) != 0)
     throw std::runtime_error("the command " + arguments[0] + " failed");

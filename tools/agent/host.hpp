@@ -56,6 +56,9 @@ private:
   std::optional<int> status_;
 };
 
+/// Kills every process that was started with this NAME=VALUE. Unlike a saved process ID, that cannot come to mean another one.
+void kill_processes_with(const std::string& variable);
+
 /// Throws unless the command succeeds.
 void run_command(const std::vector<std::string>& arguments);
 

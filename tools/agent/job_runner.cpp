@@ -10,6 +10,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
+constexpr const char* task_directory_prefix = "holdfast-task-";
+
 std::string path_of(const json::value& job) {
   return "jobs/" + json::string_at(job, "Uuid");
 }
@@ -44,13 +46,14 @@ void store_result(api_client& client, const json::value& job, const outcome& res
                                   {"replace", "/ExitState", json::quoted(result.exit_state())}});
   report("task " + json::string_at(job, "Task") + ": " + std::string(result.state()) + ", job " +
          json::string_at(job, "Uuid") +
-         (reply.ok() ? "" : "; but someone else has changed the job, so this is not stored"));
+         (reply.ok() ? "" : "; this is not stored, because the job was changed or is gone"));
 }
 
 class task_run {
 public:
   task_run(api_client& client, const json::value& job, job_log& log, const fs::path& runner_directory)
-      : client_(client), job_(job), log_(log), directory_(runner_directory / ("task-" + random_id())) {}
+      : client_(client), job_(job), log_(log),
+        directory_(runner_directory / (task_directory_prefix + random_id())) {}
   ~task_run() {
     std::error_code ignored;
     fs::remove_all(directory_, ignored);
@@ -158,6 +161,15 @@ std::optional<outcome> run_job(api_client& client, const json::value& job, const
   before_report(result);
   store_result(client, job, result);
   return result;
+}
+
+void remove_task_directories(const fs::path& runner_directory) {
+  std::error_code ignored;
+  for (const auto& entry : fs::directory_iterator(runner_directory, ignored))
+    if (entry.path().filename().string().starts_with(task_directory_prefix)) {
+      kill_processes_with("RS_TASK_DIR=" + entry.path().string());
+      fs::remove_all(entry.path(), ignored);
+    }
 }
 
 void report_interruption(api_client& client, const json::value& job) {

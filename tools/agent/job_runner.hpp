@@ -16,6 +16,9 @@ std::optional<outcome> run_job(api_client& client, const json::value& job,
                                const std::filesystem::path& runner_directory,
                                const std::function<void(const outcome&)>& before_report);
 
+/// Removes the processes and files that run_job() left behind when its agent died, and nothing else.
+void remove_task_directories(const std::filesystem::path& runner_directory);
+
 /// Fails a job that is still `running` although its agent has died.
 void report_interruption(api_client& client, const json::value& job);
 

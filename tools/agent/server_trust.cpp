@@ -37,8 +37,9 @@ void server_trust::check() const {
         "the agent needs the cluster's certificate: run `holdfast system certs export` on a "
         "member, and pass that file as --ca or RS_CA");
   if (!store_with(ca_file))
-    throw std::runtime_error("no PEM certificate can be read from " + ca_file +
-                             ": write it again with `holdfast system certs export`");
+    throw std::runtime_error("--ca " + ca_file +
+                             " is missing or has no PEM certificate in UTF-8: write the " +
+                             "output of `holdfast system certs export` there");
 }
 
 std::string server_trust::objection(SSL* connection, const std::string& host) const {

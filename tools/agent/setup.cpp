@@ -19,6 +19,13 @@ std::string setting(const std::string& name, const std::string& value) {
   return out + "\"\n";
 }
 
+/// For a unit's command line.
+std::string plain_path(const std::string& path) {
+  if (path.find_first_of(" \t\n\"'\\%$") != std::string::npos)
+    throw std::runtime_error("a unit cannot name " + path + ": choose a path without special characters");
+  return path;
+}
+
 /// Returns the start of the unit's command line.
 std::string install_program(const std::filesystem::path& root, bool standalone) {
   if (standalone) {
@@ -31,10 +38,11 @@ std::string install_program(const std::filesystem::path& root, bool standalone) 
   const auto path = std::filesystem::equivalent(own, "/usr/local/bin/holdfast", absent)
                         ? "/usr/local/bin/holdfast"
                         : own.string();
-  if (path.find_first_of(" \t\n\"'\\%$") != std::string::npos)
-    throw std::runtime_error("a unit cannot name " + path +
-                             ": move the program to a path without special characters");
-  return path + " agent";
+  if (!std::filesystem::exists(std::filesystem::symlink_status(root / path.substr(1))))
+    throw std::runtime_error(root.string() + " has no " + path +
+                             ": install the package there, or use the program " +
+                             "holdfast-agent from the boot port, which copies itself");
+  return plain_path(path) + " agent";
 }
 
 } // namespace
@@ -42,6 +50,7 @@ std::string install_program(const std::filesystem::path& root, bool standalone) 
 void install_service(api_client& client, const agent_options& options, const std::string& root_text,
                      bool standalone) {
   const auto machine = client.get("machines/" + options.machine);
+  check_boot_env(client, options.boot_env);
   const auto token = json::string_at(document_of(request_token(client, options.machine)), "Token");
   const auto current = json::string_at(machine, "BootEnv");
   // Only a system on a disk keeps a unit.
@@ -54,6 +63,9 @@ void install_service(api_client& client, const agent_options& options, const std
         "keep this system, run: holdfast machines update " + options.machine +
         R"( '{"Workflow": "", "Stage": "local"}' --force. Otherwise name the running bootenv with --bootenv)");
   const auto root = std::filesystem::absolute(root_text);
+  const auto state = plain_path(std::filesystem::absolute(options.state_directory));
+  const auto command = install_program(root, standalone) + (options.skip_power ? " --skip-power" : "") +
+                       (state == agent_options().state_directory ? "" : " --state-dir " + state);
   const auto& server = client.options();
   std::string endpoints;
   for (const auto& url : server.endpoints)
@@ -66,8 +78,7 @@ void install_service(api_client& client, const agent_options& options, const std
   replace_text(root / "etc/holdfast-agent/settings", settings, 0644);
   std::string unit(service_unit());
   constexpr std::string_view placeholder = "@PROGRAM@";
-  unit.replace(unit.find(placeholder), placeholder.size(),
-               install_program(root, standalone) + (options.skip_power ? " --skip-power" : ""));
+  unit.replace(unit.find(placeholder), placeholder.size(), command);
   replace_text(root / "etc/systemd/system/holdfast-agent.service", unit, 0644);
   const auto link = root / "etc/systemd/system/multi-user.target.wants/holdfast-agent.service";
   std::filesystem::create_directories(link.parent_path());

@@ -128,21 +128,25 @@ def test_equal_appends_with_keys_are_all_stored(site):
 
 def test_interrupted_task_is_reported(site):
     for number in (signal.SIGKILL, signal.SIGTERM):
-        host = site.host(BLOCKS).start()
+        host = site.host("sleep 600 & echo $! >~/child; " + BLOCKS).start()
         wait_for(lambda h=host: h.text("pid") and b"half a line" in h.log(), DEADLINE, "the task's output")
         host.agent.process.send_signal(number)
         host.exits(0 if number == signal.SIGTERM else -number)
         wait_for(lambda h=host: not is_alive(int(h.text("pid"))), DEADLINE, "the script to end with its agent")
         equal(host.states(), ["failed" if number == signal.SIGTERM else "running"])
+        write_file(host.folder / "state/runner/kept", "")
         for _ in ("restart", "reboot"):
             host.work(status=1)
             host.boot()
+        equal(os.listdir(host.folder / "state/runner"), ["kept"])
+        wait_for(lambda h=host: not is_alive(int(h.text("child"))), DEADLINE, "the script's child to be killed")
         equal((host.states(), host.text("runs")), (["failed"], "run\n"))
         remedy = re.search(r"half a line\nThe agent or its machine stopped .* run: holdfast (.*) '(.*)'\n$", host.log().decode())
         site.run(*remedy[1].split(), remedy[2])
         write_file(host.folder / "go", "")
         host.work()
         equal(host.states(), ["failed", "finished"])
+        os.kill(int(host.text("child")), signal.SIGKILL)
 
 
 def test_job_that_was_never_claimed_runs_with_its_token(site):
@@ -227,6 +231,17 @@ def test_certificate_is_verified(site):
     equal(host.states(), [])
 
 
+def test_token_and_ca_files(site):
+    host = site.host()
+    token = host.variables.pop("RS_TOKEN")
+    ca = write_file(host.folder / "ca", "\ufeff" + site.ca.read_text().replace("\n", "\r\n"))
+    for text in (token, f"\ufeff {token}\r\n", site.run("machines", "token", host.name)):
+        host.work("--token-file", write_file(host.folder / "token", text), RS_CA=ca)
+    host.start("--token-file", host.folder / "absent").exits(1, "absent is missing")
+    for text in (token.encode("utf-16"), f"{token}\nHost: other"):
+        expect(token not in host.start("--token-file", write_file(host.folder / "token", text)).exits(1, "on one line"), "it is printed")
+
+
 def test_other_ca_must_name_the_server(site):
     alone = AgentSite(site.place, site.cli.binary, "own-certificate")
     host = alone.host("true")
@@ -240,21 +255,25 @@ def test_install_and_token_renewal(site):
     host = site.host("true")
     root = host.folder / "root"
     root.mkdir()
+    host.start("install", "--root", root, program=[site.cli.binary, "agent"]).exits(1, "holdfast-agent from the boot port")
+    for words in (("install", "--root", root), ()):
+        host.start(*words, "--bootenv", "locl").exits(1, "locl does not exist")
+    equal(os.listdir(root), [])
     for _ in range(2):
         host.start("install", "--root", root).exits(0, "next boot")
     unit = (root / "etc/systemd/system/holdfast-agent.service").read_text()
     equal(os.readlink(root / "etc/systemd/system/multi-user.target.wants/holdfast-agent.service"), "/etc/systemd/system/holdfast-agent.service")
+    state = f" --state-dir {host.folder}/state"
+    contains(unit, state)
     token = root / "etc/holdfast-agent/token"
     equal(token.stat().st_mode & 0o777, 0o600)
     settings = dict(re.findall(r'(\w+)="(.*)"', (root / "etc/holdfast-agent/settings").read_text().replace('"/etc', f'"{root}/etc')))
-    command = [f"{root}{word}" if word[0] == "/" else word for word in re.search("ExecStart=(.*)", unit)[1].split()]
+    command = [f"{root}{word}" if word[0] == "/" else word for word in re.search("ExecStart=(.*)", unit.replace(state, ""))[1].split()]
     first = host.variables["RS_TOKEN"]
     token.write_text(first)  # tokens with equal lifetimes are equal within a second
     host.variables = {"PATH": host.variables["PATH"], **settings}
     host.work(program=command)
-    equal((host.states(), token.read_text(), host.text("commands")), (["finished"], first, ""))
-    os.utime(token, (0, time.time() - 40 * 86400))
-    host.work(program=command)
+    equal((host.states(), host.text("commands")), (["finished"], ""))
     expect(token.read_text() != first, "the token was not renewed")
     host.work(program=command)
     host.start("revoke", program=command).exits(0)

@@ -58,7 +58,7 @@ class Host:
 
     def boot(self):
         """The agent's next start is after a reboot."""
-        state = self.folder / "state/state.json"
+        state = self.folder / "state/agent.json"
         state.write_text(state.read_text().replace('"BootID":"', '"BootID":"earlier '))
 
     def text(self, name):

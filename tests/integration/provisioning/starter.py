@@ -68,7 +68,7 @@ def test_discovery(site):
     finally:
         os.killpg(hardware.agent.process.pid, signal.SIGKILL)
     token = re.search("RS_TOKEN='(.*)'", site.text("starter/settings.sh"))[1]
-    contains(host.start("register", "52-54-00-00-AA-01", RS_TOKEN=token).exits(0), host.uuid)
+    contains(host.start("register", "52-54-00-00-Aa-01", RS_TOKEN=token).exits(0), host.uuid)
     host.start("register", '"; x', RS_TOKEN=token).exits(1, "not a hardware address")
 
 

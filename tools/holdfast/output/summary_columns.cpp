@@ -13,7 +13,7 @@ struct summary_choice {
 };
 
 constexpr const char* object_verbs = "list,show,create,update,patch,upload,bundlize,password,bootenv,stage,"
-                                     "workflow,addprofile,removeprofile,addtask,removetask";
+                                     "workflow,addprofile,removeprofile,addtask,removetask,reinstall";
 
 constexpr summary_choice summary_choices[] = {
     {"bootenvs", "Name OS=OS.Name OnlyUnknown Available Bundle Errors"},
