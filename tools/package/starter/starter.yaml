@@ -30,6 +30,10 @@ sections:
       Name: starter/packages
       Description: Further packages to install, separated by spaces
       Schema: {type: string, pattern: '^\s*([a-z0-9][a-z0-9.+-]*\s*)*$', default: ""}
+    holdfast/agent-timeout:
+      Name: holdfast/agent-timeout
+      Description: How long a task may wait for its agent until doctor reports that, such as 2h; 30m if it is not set
+      Schema: {type: string, pattern: '^([0-9]+(ms|s|m|h|d|w))+$'}
     starter/kernel-args:
       Name: starter/kernel-args
       Description: Kernel arguments for discovery, the installer and the installed system
@@ -191,7 +195,8 @@ sections:
             components=$(text '{{.Param "starter/components" | b64enc}}')
             disk=$(cat "$STARTER_FOLDER/disk")
             export DEBIAN_FRONTEND=noninteractive LC_ALL=C.UTF-8
-            trap 'echo "Correct the cause, and run: holdfast machines update $RS_UUID '\''{\"Runnable\": true}'\''"' ERR
+            explain() { [ $? -eq 0 ] || echo "Correct the cause, and run: holdfast machines update $RS_UUID '{\"Runnable\": true}'"; }
+            trap explain EXIT
 
             echo "deb $mirror $release $components" >sources.list
             [ -z "$security" ] || printf 'deb %s\n' "$mirror $release-updates $components" "$security $release-security $components" >>sources.list
@@ -203,7 +208,8 @@ sections:
             bootstrap() { mmdebstrap --variant=minbase --include="$packages" "$@" - <sources.list; }
 
             echo "Checking the mirror and the packages. Nothing is erased yet."
-            bootstrap --simulate --quiet "$release" /dev/null
+            cat sources.list
+            bootstrap --simulate --verbose "$release" /dev/null >check.log 2>&1 || { tail -n 40 check.log && exit 1; }
 
             echo "Erasing $disk"
             device=$(readlink -f "$disk")
