@@ -71,8 +71,10 @@ def allowed(source, dest):
         return dest in ("messages", "actors/runtime", "actors/protocol", "net")
     if source in ("tools/holdfastd", "tools/bench"):
         return dest != "tests"
+    if source == "tools/agent":  # it is linked statically
+        return False
     if source.startswith("tools/"):
-        return dest in ("messages", "net", "tools/version")
+        return dest in ("messages", "net", "tools/version") or (source, dest) == ("tools/holdfast", "tools/agent")
     return False
 
 
