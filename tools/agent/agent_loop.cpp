@@ -130,9 +130,10 @@ private:
     const bool elsewhere = options_.context.empty() && facts.boot_env != state_.boot_env;
     if (next == step::leave_boot_env) {
       leave_boot_env(facts);
-    } else if (next == step::finish && is_installer(state_.boot_env) && options_.context.empty()) {
-      if (json::text_at(machine_, "Workflow").empty()) // otherwise the machine would install itself again
-        client_.patch(path_, {{"test", "/Workflow", R"("")"}, {"replace", "/Stage", R"("local")"}});
+    } else if (next == step::finish && is_installer(state_.boot_env) && options_.context.empty() &&
+               json::text_at(machine_, "Workflow")
+                   .empty()) { // otherwise the machine would install itself again
+      client_.patch(path_, {{"test", "/Workflow", R"("")"}, {"replace", "/Stage", R"("local")"}});
       end(0);
     } else if (options_.oneshot) {
       end(next == step::wait && (elsewhere || current_task_failed()) ? 1 : 0);

@@ -103,6 +103,7 @@ response api_client::send(request what) {
     // The first failure is often only an idle connection that the server has closed.
     if (failures > 0 && (reported.empty() || failures % 20 == 0))
       report((reported = trouble) + "; trying again");
+    what.headers.erase("Prefer"); // a long poll would hide that the trouble is over
     current_ = (current_ + 1) % connections_.size();
     sleep_unless_stopped(pause_after(failures));
   }

@@ -36,7 +36,8 @@ def test_environment_and_files(site):
         host.work(program=program)
         log = host.log().decode()
         variables = dict(re.findall(r"^(\w+)=(.*)", log, re.M))
-        equal([variables[name] for name in ("RS_UUID", "RS_ENDPOINT", "RS_TOKEN")], [host.uuid, url_of(site.node), host.variables["RS_TOKEN"]])
+        equal([variables[name] for name in host.variables if name.startswith("RS_")],
+              [url_of(site.node), str(site.ca), host.uuid, host.variables["RS_TOKEN"]])
         contains(log, f"for {host.name} on debian\n{variables['RS_TASK_DIR']}\n")
         contains(log, "\n700\n")
         contains(log, "print 6 * 7")
@@ -100,7 +101,8 @@ def test_output_is_exact(site):
 
 
 def test_output_is_bounded_without_a_cluster(site):
-    host = site.host("until [ -e ~/go ]; do sleep 0.1; done; for n in $(seq 200); do printf '%065535d\\n' $n; echo $n >~/count; done").start()
+    host = site.host("until [ -e ~/go ]; do sleep 0.1; done; for n in $(seq 200); do printf '%065535d\\n' $n; echo $n >~/count; done")
+    host.start()
     host.wait_job("running")
     wait_for(lambda: b"Running" in host.log(), DEADLINE, "the script to start")
     site.node.kill()
@@ -200,6 +202,17 @@ def test_old_system_runs_no_task_of_the_new_one(site):
     equal(host.text("runs"), "erased\nup\n")
 
 
+def test_end_of_an_installer(site):
+    installer, task = site.bootenv(name="short-install"), site.task("#!/bin/sh\ntrue")
+    host = site.host(bootenv=installer, Tasks=[task])
+    host.start().exits(0)
+    equal((host.states(), host.show("BootEnv")), (["finished"], "local"))
+    host = site.host(Workflow=site.workflow((installer, task))).start()
+    host.wait_complete()
+    host.change(Workflow=site.workflow(("", task)))  # an agent that had exited would have left the machine in a reboot loop
+    wait_for(lambda: host.states() == ["finished", "finished"], DEADLINE, "the second workflow")
+
+
 def test_context(site):
     context = site.make("contexts")
     host = site.host(Tasks=[f"context:{context}", site.task("#!/bin/sh\nexit 64")])
@@ -262,7 +275,8 @@ def test_install_and_token_renewal(site):
     for _ in range(2):
         host.start("install", "--root", root).exits(0, "next boot")
     unit = (root / "etc/systemd/system/holdfast-agent.service").read_text()
-    equal(os.readlink(root / "etc/systemd/system/multi-user.target.wants/holdfast-agent.service"), "/etc/systemd/system/holdfast-agent.service")
+    link = root / "etc/systemd/system/multi-user.target.wants/holdfast-agent.service"
+    equal(os.readlink(link), "/etc/systemd/system/holdfast-agent.service")
     state = f" --state-dir {host.folder}/state"
     contains(unit, state)
     token = root / "etc/holdfast-agent/token"

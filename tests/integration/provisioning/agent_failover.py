@@ -34,7 +34,8 @@ class Machine:
     def __init__(self, site, name):
         self.site, self.home = site, site.folder / name
         server = site.servers[0]
-        server.ask("tasks create -", json.dumps({"Name": name, "Templates": [{"Name": "script", "Contents": SCRIPT % TASK_MICROSECONDS[name]}]}))
+        script = {"Name": "script", "Contents": SCRIPT % TASK_MICROSECONDS[name]}
+        server.ask("tasks create -", json.dumps({"Name": name, "Templates": [script]}))
         self.uuid = server.ask("machines create -", json.dumps({"Name": name, "Tasks": [name] * 5000}))["Uuid"]
         write_file(self.home / "runs", "")
         token = self.api().call("GET", f"machines/{self.uuid}/token?ttl=1d")["Token"]

@@ -28,8 +28,8 @@ sections:
       Schema: {type: string, pattern: '^[a-z-]+( [a-z-]+)*$', default: main non-free-firmware}
     starter/packages:
       Name: starter/packages
-      Description: Further packages to install, separated by spaces
-      Schema: {type: string, pattern: '^\s*([a-z0-9][a-z0-9.+-]*\s*)*$', default: ""}
+      Description: Further packages to install, separated by spaces or commas
+      Schema: {type: string, pattern: '^\s*([a-z0-9][a-z0-9.+-]*[\s,]*)*$', default: ""}
     holdfast/agent-timeout:
       Name: holdfast/agent-timeout
       Description: How long a task may wait for its agent until doctor reports that, such as 2h; 30m if it is not set
@@ -203,7 +203,7 @@ sections:
             if [ -d /sys/firmware/efi ]; then grub=grub-efi-amd64; else grub=grub-pc; fi
             packages="linux-image-amd64 $grub systemd-sysv systemd-resolved systemd-timesyncd udev dbus e2fsprogs dosfstools zstd"
             packages+=" openssh-server libpam-systemd ca-certificates curl iproute2 procps less nano"
-            packages+=" $(text '{{.Param "starter/packages" | b64enc}}' | tr -s '[:space:]' ' ')"
+            packages+=" $(text '{{.Param "starter/packages" | b64enc}}' | tr -s '[:space:],' ' ')"
             # APT runs outside the new system, and verifies the mirror with this image's keys.
             bootstrap() { mmdebstrap --variant=minbase --include="$packages" "$@" - <sources.list; }
 
@@ -281,7 +281,7 @@ sections:
             chroot /target systemctl enable systemd-networkd
             "$STARTER_FOLDER/holdfast-agent" install --root /target
             install -d -m 700 /target/root/.ssh
-            { base64 -d <<<'{{.Param "starter/ssh-keys" | b64enc}}' && echo; } | tr -d '\r' | install -m 600 /dev/stdin /target/root/.ssh/authorized_keys
+            { base64 -d <<<'{{.Param "starter/ssh-keys" | b64enc}}' && echo; } | sed 's/\xef\xbb\xbf//; s/\r//' | install -m 600 /dev/stdin /target/root/.ssh/authorized_keys
             echo "SSH host keys:"
             chroot /target sh -c 'for key in /etc/ssh/ssh_host_*.pub; do ssh-keygen -l -f "$key"; done'
             sync
