@@ -1,6 +1,7 @@
 #include "rebar/machines/boot_progress.hpp"
 
 #include "objects/query/projection.hpp"
+#include "objects/text/go_time.hpp"
 #include "objects/text/stored_json.hpp"
 #include "objects/text/time_span.hpp"
 #include "rebar/jobs/machine_state.hpp"
