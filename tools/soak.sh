@@ -32,7 +32,7 @@ job-history     15  400,000 jobs with 3 KB logs and default settings
 liveness        20  500 simulated runs in which a healed majority must serve
 partial         45  every actor and resource fails on one, two and all members
 netboot         15  BIOS and UEFI guests boot the Debian installer before and after a failover
-installation    90  guests are discovered, get Debian 12 and 13, and run a task, through power losses
+installation   100  guests are discovered, get Debian 12 and 13, and run a task, through power losses
 agent           20  agents run tasks that print without pause through 100 failovers
 presets         10  the simulator, and every fault around the virtual IP, with the lan and wan timings
 races           45  the daemon under ThreadSanitizer

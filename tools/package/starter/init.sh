@@ -10,6 +10,9 @@ mount -t tmpfs -o mode=755 tmpfs /run
 mkdir -p /dev/pts /dev/shm
 mount -t devpts -o gid=5,mode=620 devpts /dev/pts
 ln -sfT /proc/self/fd /dev/fd
+ln -sfT fd/0 /dev/stdin
+ln -sfT fd/1 /dev/stdout
+ln -sfT fd/2 /dev/stderr
 hostname starter
 
 read -r -a arguments </proc/cmdline

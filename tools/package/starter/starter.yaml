@@ -281,7 +281,8 @@ sections:
             chroot /target systemctl enable systemd-networkd
             "$STARTER_FOLDER/holdfast-agent" install --root /target
             install -d -m 700 /target/root/.ssh
-            { base64 -d <<<'{{.Param "starter/ssh-keys" | b64enc}}' && echo; } | sed 's/\xef\xbb\xbf//; s/\r//' | install -m 600 /dev/stdin /target/root/.ssh/authorized_keys
+            { base64 -d <<<'{{.Param "starter/ssh-keys" | b64enc}}' && echo; } | sed 's/\xef\xbb\xbf//; s/\r//' >/target/root/.ssh/authorized_keys
+            chmod 600 /target/root/.ssh/authorized_keys
             echo "SSH host keys:"
             chroot /target sh -c 'for key in /etc/ssh/ssh_host_*.pub; do ssh-keygen -l -f "$key"; done'
             sync
