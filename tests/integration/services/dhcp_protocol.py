@@ -302,7 +302,7 @@ def chain_to_boot_port(lab):
     lab.reserve(2, f"{LAN}.52", {67: "default.ipxe"})
     lab.reserve(3, f"{LAN}.53", {67: "files/own.ipxe"})
     lab.start(example=True)
-    loaders, port = ["undionly.kpxe", "ipxe.efi", "ipxe.efi"], f"http://{lab.vip}:8091"
+    loaders, port = ["undionly.kpxe", "snponly.efi", "snponly.efi"], f"http://{lab.vip}:8091"
     equal(lab.files(LAN, 1), [*loaders, f"{port}/holdfast.ipxe", ""])
     equal(lab.files(VLAN, 1), ["ipxe.pxe", "ipxe.efi", "ipxe.efi", f"{port}/default.ipxe", "ipxe.efi"])
     equal(lab.files(LAN, 2), [*loaders, f"{port}/default.ipxe", ""])  # Debian's installer would take the URL for a preseed file
@@ -312,7 +312,7 @@ def chain_to_boot_port(lab):
         script = fetch(lab.offer(network, 1, IPXE)["file"])
         expect((script or "").startswith("#!ipxe"), script)
     equal(lab.warning(), "")
-    for name in ("undionly.kpxe", "ipxe.pxe", "ipxe.efi"):
+    for name in ("undionly.kpxe", "ipxe.pxe", "ipxe.efi", "snponly.efi"):
         expect(lab.tftp(name) == (LOADERS / name).read_bytes(), f"{name} over TFTP")
     for kind in ("files", "isos"):
         lab.server.ask(f"{kind} upload {lab.server.put_file('upload', kind)} as upload")

@@ -7,7 +7,7 @@ dnsmasq:
   # Firmware loads iPXE over TFTP. iPXE then loads holdfast.ipxe from the boot port, which selects the machine's boot environment.
   boot:
     bios: undionly.kpxe
-    uefi: ipxe.efi
+    uefi: snponly.efi
     ipxe: holdfast.ipxe
   # Set this to true only where no other DHCP server serves these networks.
   authoritative: false
