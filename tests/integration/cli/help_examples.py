@@ -54,6 +54,9 @@ def main():
         (home / "site.yaml").write_text("Kind: profiles\nName: web\n")
         variables = {"HOME": str(home), "PATH": f"{pathlib.Path(binary).parent}:{os.environ['PATH']}",
                      "RS_ENDPOINT": url_of(cluster.nodes[0])}
+        variables["UUID"] = cluster.nodes[0].client().call("POST", "machines", {"Name": "with-agent"})["Uuid"]
+        subprocess.run(["sh", "-ec", "holdfast machines token $UUID >token; holdfast system certs export --members >holdfast.crt"],
+                       env=variables, cwd=home, check=True, timeout=DEADLINE)
         for line in dict.fromkeys(lines):
             done = subprocess.run(["sh", "-c", line], env=variables, cwd=home, capture_output=True, text=True, timeout=DEADLINE,
                                   stdin=subprocess.DEVNULL)

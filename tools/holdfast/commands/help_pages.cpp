@@ -71,6 +71,7 @@ constexpr const char* help_examples[] = {
     "lock nightly -- date",
     "services -F summary",
     "run myapp",
+    "agent --machine $UUID --ca holdfast.crt --token-file token --state-dir agent --oneshot",
     "contents list -F summary",
     "backup run copy --once",
     "backup verify copy",
