@@ -3,7 +3,7 @@
 #include "objects/text/stored_json.hpp"
 #include "rebar/jobs/job_log.hpp"
 #include "rebar/jobs/log_parts.hpp"
-#include "store/cluster_records.hpp"
+#include "rebar/log_format.hpp"
 
 #include <fmt/format.h>
 
@@ -87,10 +87,7 @@ std::map<std::uint64_t, sparse_pack> sparsest_packs(const msg::object_view& view
 
 bool format_has_packs(const msg::object_view& view) {
   constexpr std::uint64_t packs_format = 5;
-  const auto stored = view.get(msg::cluster_prefix, msg::global_key);
-  msg::global_record cluster;
-  return !stored || !msg::parse_record(stored->json, cluster) || !cluster.consensus_enabled ||
-         cluster.format >= packs_format;
+  return has_log_format(view, packs_format);
 }
 
 packed_log read_packed_log(const msg::object_view& view, std::string_view job) {

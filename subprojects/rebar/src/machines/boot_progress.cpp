@@ -5,8 +5,8 @@
 #include "objects/text/stored_json.hpp"
 #include "objects/text/time_span.hpp"
 #include "rebar/jobs/machine_state.hpp"
+#include "rebar/log_format.hpp"
 #include "rebar/params/param_sources.hpp"
-#include "store/cluster_records.hpp"
 #include "store/derived/outline.hpp"
 #include "util/json_text.hpp"
 #include "util/work_meter.hpp"
@@ -34,10 +34,7 @@ boot_progress parse_boot_progress(const msg::object_ref& stored) {
 
 /// An active member of an earlier release would not keep the records up to date.
 bool keeps_boot_progress(const msg::object_view& view) {
-  const auto stored = view.get(msg::cluster_prefix, msg::global_key);
-  msg::global_record cluster;
-  return !stored || !msg::parse_record(stored->json, cluster) || !cluster.consensus_enabled ||
-         cluster.format >= boot_progress_format;
+  return has_log_format(view, boot_progress_format);
 }
 
 void put_boot_progress(transaction_draft& draft, std::string_view machine, const boot_progress& next) {

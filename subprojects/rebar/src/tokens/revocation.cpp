@@ -2,8 +2,8 @@
 
 #include "crypto/random.hpp"
 #include "objects/text/stored_json.hpp"
+#include "rebar/log_format.hpp"
 #include "rebar/params/secure_values.hpp"
-#include "store/cluster_records.hpp"
 #include "store/derived/outline.hpp"
 #include "store/salts.hpp"
 #include "util/json_texts.hpp"
@@ -16,10 +16,7 @@ namespace {
 
 /// Members of earlier releases would refuse the tokens and could not decrypt the values.
 bool format_has_salts(const msg::object_view& view) {
-  const auto stored = view.get(msg::cluster_prefix, msg::global_key);
-  msg::global_record cluster;
-  return !stored || !msg::parse_record(stored->json, cluster) || !cluster.consensus_enabled ||
-         cluster.format >= msg::salts_format;
+  return has_log_format(view, msg::salts_format);
 }
 
 void put_new_salt(transaction_draft& draft, std::string_view salts, std::string_view object) {
