@@ -72,6 +72,9 @@ void add_commands(CLI::App& app, program host) {
   install->add_option("--root", call->root, "install into the system that is mounted here")
       ->check(CLI::ExistingDirectory);
   install->callback([call] {
+    if (call->options.rewind || call->options.oneshot)
+      throw std::runtime_error(
+          "--rewind and --oneshot apply to one run of the agent, not to its unit: omit them");
     auto cluster = call->impatient_client();
     install_service(cluster, call->options, call->root, call->host.standalone);
   });

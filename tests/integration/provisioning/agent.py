@@ -238,6 +238,7 @@ def test_certificate_is_verified(site):
     host.start(RS_CA=other).exits(1, "is not verified", "nothing was sent")
     host.start(RS_CA=host.folder / "key").exits(1, "no PEM certificate")
     host.start("--insecure", program=[site.cli.binary, "agent"]).exits(1, "always verifies")
+    host.start("--fingerprint", "ab" * 32, program=[site.cli.binary, "agent"]).exits(1, "only against a CA")
     host.start(RS_TOKEN="wrong").exits(1, "machines token")
     host.start(RS_UUID=host.name).exits(1, "UUID")
     host.start(RS_ENDPOINT=site.url).exits(1, "https://")
@@ -271,6 +272,8 @@ def test_install_and_token_renewal(site):
     host.start("install", "--root", root, program=[site.cli.binary, "agent"]).exits(1, "holdfast-agent from the boot port")
     for words in (("install", "--root", root), ()):
         host.start(*words, "--bootenv", "locl").exits(1, "locl does not exist")
+    for option in ("--rewind", "--oneshot"):
+        host.start("install", "--root", root, option).exits(1, "not to its unit")
     equal(os.listdir(root), [])
     for _ in range(2):
         host.start("install", "--root", root).exits(0, "next boot")
