@@ -31,7 +31,10 @@ std::string param_violation(std::string_view name, const json::value& v, const t
   const auto why = schema ? schema_violation(*schema, v) : std::nullopt;
   if (!why)
     return {};
-  return "Key '" + std::string(name) + "': invalid val '" + json::compact(v) + "': : " + *why;
+  auto shown = json::compact(v);
+  if (shown.find("PRIVATE KEY") != std::string::npos) // easily given in place of the public one
+    shown = "(a private key, not shown)";
+  return "Key '" + std::string(name) + "': invalid val '" + shown + "': : " + *why;
 }
 
 } // namespace holdfast::api
