@@ -180,6 +180,33 @@ def test_reinstall(site):
     equal(host.show("BootEnv"), "starter-debian-12-install")
 
 
+def test_refused_private_key_is_not_repeated(site):
+    for kind in ("OPENSSH ", "RSA ", ""):
+        key = write_file(site.place.path / "id", f"-----BEGIN {kind}PRIVATE KEY-----\nc2VjcmV0\n-----END {kind}PRIVATE KEY-----\n")
+        done = site.typed("", "profiles", "set", "global", "param", "starter/ssh-keys", "to", str(key))
+        contains(done.stderr, "a private key, not shown")
+        expect("c2VjcmV0" not in done.stdout + done.stderr, done.stderr)
+
+
+def test_restore_names_pending_installations(site):
+    installing, idle = site.installing(), site.host()
+    waiting = site.host(Tasks=[site.task(), "bootenv:debian-12-install"])
+    installer, task = site.bootenv(name="done-install"), site.task("#!/bin/sh\ntrue")
+    finished = site.host(bootenv=installer, Tasks=[f"bootenv:{installer}", task])
+    finished.start().exits(0)
+
+    def warning():
+        site.run("backup", "run", str(site.place.path / "backup"), "--once")
+        return site.typed("", "restore", str(site.place.path / "backup"), "--base-root", str(site.place.path / "new"), "--dry-run").stdout
+
+    names, remedy = re.search(r"erased again: (.*?)\. .*: holdfast (.*)", warning()).groups()
+    names = set(names.split(", "))
+    equal(names & {host.name for host in (installing, idle, waiting, finished)}, {installing.name, waiting.name})
+    for name in names:
+        site.run(*shlex.split(remedy.replace("NAME", shlex.quote(name))))
+    expect("erased" not in warning(), "the remedy left an installation")
+
+
 def test_installer_loop(site):
     bare = Host(site, site.machine("local"))
     bare.change(Workflow="")

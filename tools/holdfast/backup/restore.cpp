@@ -19,6 +19,7 @@
 #include "tools/holdfast/backup/restore_point.hpp"
 #include "tools/holdfast/client/printable.hpp"
 #include "tools/holdfast/client/progress_bar.hpp"
+#include "tools/holdfast/machines/pending_installations.hpp"
 #include "nodefiles/life_files.hpp"
 #include "util/paths.hpp"
 #include "util/wall_clock.hpp"
@@ -359,6 +360,8 @@ void restore_node(const restore_wish& wish, std::ostream& out) {
     point.warnings.push_back(
         std::string("the API CA is not restored") + (wish.recovery_key.empty() ? " without a recovery key" : "") +
         ", so clients need a new file: run `holdfast system certs export` after `holdfast ha init`");
+  if (auto warning = pending_installations_warning(*log.state); !warning.empty())
+    point.warnings.push_back(std::move(warning));
   require_complete(wish, lost);
 
   std::optional<new_base_root> root;
