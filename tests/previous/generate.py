@@ -23,6 +23,7 @@ from harness import USER, wait_for
 from pair_tools import start_pair, wait_equal_logs
 from steady import STEADY_ACTIVE
 from stored_etcd import read_etcd, write_etcd
+from stored_format_5 import read_api_ca, write_grant, write_pack, write_salts
 from stored_set import CONSENSUS_PORT, NETWORKS, VIRTUAL_IPS, StoredSet, add_interfaces, read
 
 BINARY = {"Content-Type": "application/octet-stream"}
@@ -89,6 +90,8 @@ def populate(place, client, name, number):
         place.cli("ha", "failback", "on")
         place.cli("ha", "join-token")
         paths.append("system/consensus/priorities")
+    if place.release >= "0.5.0":
+        paths += [*write_salts(place, client, name), *write_grant(client, name)]
     return [*paths, *keys, f"kv?prefix={name}/&decode=true"]
 
 
@@ -138,7 +141,9 @@ def write_history(place, client):
     revisions = []
     if place.release >= "0.4.0":
         client.call("POST", "profiles", {"Name": "large", "Params": {"text": LARGE}})
-        revisions = ["0", write_etcd(place.nodes[0], "snapshot")]
+        revisions = ["0", write_etcd(place.nodes[0], "snapshot", place.release)]
+    if place.release >= "0.5.0":
+        paths += write_pack(place, client)
     if place.mode == "backup":
         place.cli("backup", "run", place.path / "backup", "--once")
     wanted = generation(place.nodes[0]) + 1
@@ -147,12 +152,13 @@ def write_history(place, client):
         client.call("PUT", "profiles/deleted", {"Name": "deleted", "Description": os.urandom(4).hex() * 2000})
         return all(generation(node) == wanted for node in place.nodes)
 
-    wait_for(compacted, 60, "a snapshot", step=0.5)  # slowly, so that the finished job's log becomes a file first
+    # Slowly, so that the finished job's log becomes a file first. With a pack it has, and the log must outgrow a larger snapshot.
+    wait_for(compacted, 120, "a snapshot", step=0.1 if place.release >= "0.5.0" else 0.5)
     paths += populate(place, client, "tail", 2)
     client.call("PATCH", "tasks/snapshot", [{"op": "replace", "path": "/Description", "value": "changed after the snapshot"}])
     if place.release >= "0.4.0":
         write_delta(place, client)
-        revisions.append(write_etcd(place.nodes[0], "tail"))
+        revisions.append(write_etcd(place.nodes[0], "tail", place.release))
     for path in deleted:
         client.call("DELETE", path)
     for node in place.nodes[1:]:
@@ -169,12 +175,14 @@ def generate(place):
         place.cli("files", "wait", "--all")
     expected = {
         "ids": [own_id(node) for node in place.nodes],
-        "token": client.call("GET", f"users/{USER}/token?ttl=1y")["Token"],
+        "token": client.call("GET", f"users/{'snapshot' if place.release >= '0.5.0' else USER}/token?ttl=1y")["Token"],
         "logins": ["Basic " + base64.b64encode(f"{name}:password-{name}".encode()).decode() for name in ("snapshot", "tail")],
         "responses": {path: read(client, path) for path in paths + deleted},
     }
     if revisions:
         expected["etcd"] = read_etcd(place.nodes[0], revisions)
+    if place.release >= "0.5.0" and place.mode == "cluster":
+        expected["api-ca"] = read_api_ca(place)
     missing = [path for path, response in expected["responses"].items() if "status" in response]
     expect(missing == deleted, f"not readable: {missing}")
     folders = [node.root.name for node in place.nodes]

@@ -21,6 +21,7 @@ from etcd_gate import expect_etcd_gated, expect_etcd_works, serve_etcd
 from harness import USER, skip_part, wait_for
 from pair_tools import become, has, wait_whole
 from stored_etcd import read_etcd
+from stored_format_5 import read_api_ca
 from stored_set import NETWORKS, VIRTUAL_IPS, StoredSet, add_interfaces, read
 from timing import DEADLINE
 
@@ -141,6 +142,8 @@ def check(place, token_valid):
         check_password(node, expected["logins"][0])
     if place.mode == "cluster":
         expect(all(peer_ids(node) == sorted(expected["ids"]) for node in place.nodes), "the membership changed")
+    if "api-ca" in expected:
+        expect(read_api_ca(place) == expected["api-ca"], "clients would need another CA file")
     if place.mode == "cluster" and "etcd" not in expected:
         expect_etcd_gated(place.nodes[-1])
         client = place.nodes[0].client()

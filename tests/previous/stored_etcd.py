@@ -18,13 +18,15 @@ def call(node, method, **fields):
     return response
 
 
-def write_etcd(node, name):
+def write_etcd(node, name, release):
     """Returns a revision from before the last changes."""
     plain, leased, deleted = (encoded(f"/stored/{name}/{key}") for key in ("plain\xff", "leased", "deleted"))
     lease = call(node, "lease/grant", TTL=YEAR)["ID"]
     puts = [{"key": plain, "value": encoded("first")}, {"key": leased, "lease": lease}, {"key": deleted, "value": encoded(name)}]
     revision = call(node, "kv/txn", success=[{"request_put": put} for put in puts])["header"]["revision"]
     call(node, "kv/put", key=plain, value=encoded("".join(map(chr, range(256)))))
+    if release >= "0.5.0":
+        call(node, "kv/put", key=encoded(f"/stored/{name}/" + "long" * 1000), lease=lease)
     call(node, "kv/deleterange", key=deleted)
     return revision
 
