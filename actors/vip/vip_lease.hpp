@@ -64,6 +64,8 @@ public:
   /// Consensus wants the address off. Answered by `released`, at once or when the guard has said so.
   /// `for_good`: nothing takes it again.
   actions release_asked(mono_ns now, bool for_good);
+  /// This node has lost its right to the address, and configured() will follow. No lease takes it again until then.
+  void withdraw() { managed_ = false; }
   actions tick(mono_ns now);
   /// This node is on another layer 2 than the member that holds the address (holder_search.hpp).
   void set_apart(bool apart) { apart_ = apart; }
