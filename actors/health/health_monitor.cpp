@@ -123,8 +123,12 @@ void health_monitor::take(msg::member_health report) {
   health_ = std::make_shared<const msg::member_health>(std::move(report));
   const auto holds = beat_has_stopped() ? findings::hold_times::waived : findings::hold_times::applied;
   looked_ = steady::now();
-  if (const auto& active = health_->consensus.active_id; !active.empty() && active != record_.active) {
+  // Each node of a pair leads its own log, so only the epoch shows that the role has been elsewhere.
+  const auto pair_epoch = pair_ ? pair_->fence.now.which.number : record_.pair_epoch;
+  if (const auto& active = health_->consensus.active_id;
+      !active.empty() && (active != record_.active || pair_epoch != record_.pair_epoch)) {
     record_.active = active;
+    record_.pair_epoch = pair_epoch;
     record_.active_since_ms = msg::wall_ms();
   }
   if (const auto clock = protocol::clock_against_leader(*health_);

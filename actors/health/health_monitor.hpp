@@ -28,6 +28,7 @@ struct health_record {
   findings::finding_book book;
   sample_history history;
   std::string active;
+  std::uint64_t pair_epoch = 0;
   std::int64_t active_since_ms = 0;
   std::uint64_t announced = 0; ///< number of the last journal entry that was sent as an event
 };

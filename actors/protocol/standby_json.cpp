@@ -17,9 +17,10 @@ msg::epoch_report epoch_of(const msg::begun_epoch& begun) {
 } // namespace
 
 msg::pair_report report_of(const msg::standby_status& status) {
+  const bool is_source = status.paired && status.role == msg::standby_role::active; // it follows nobody
   msg::pair_report out{.paired = status.paired,
                        .role = std::string(to_string(status.role)),
-                       .state = std::string(to_string(status.state)),
+                       .state = std::string(is_source ? "Up" : to_string(status.state)),
                        .now = epoch_of(status.fence.now),
                        .forced = status.fence.forced,
                        .seen_epoch = status.seen.number,

@@ -14,6 +14,7 @@ import types
 
 import _paths  # noqa: F401
 from cluster_tools import expect, quietly
+from console_tools import Stream
 from harness import Client, Workplace, wait_for
 from pair_tools import LIMIT, PLANNED, TOKEN, Writers, become, has, names_on, shown, wait_whole
 from timing import figure, sized
@@ -83,19 +84,30 @@ def planned_under_load(rig, watch, active, other):
         for way in PLANNED:
             writers.wait_more()
             began = time.monotonic()
+            taken = active.log_text().count("event=vip_taken")
             way(active, other)
             wait_for(lambda: quietly(lambda: serves(rig, other, way.__name__)), 20, f"VIP-07: the address to move {way.__name__}")
             figure(f"pair: virtual address unheld in a switch {way.__name__.replace('_', ' ')}", watch.unheld(began), at_most=MOST_GAP)
             wait_whole(other, active)
+            expect(active.log_text().count("event=vip_taken") == taken, "the demoted node took the address again after its release")
+            expect(shown(other)["State"] == "Up", f"the active node's state: {shown(other)}")
             active, other = other, active
         writers.wait_more()
     expect(set(writers.written) <= names_on(active), "a write to the address was acknowledged and is lost")
     return active, other
 
 
+def active_since_ms(node):
+    with Stream(node) as stream:
+        stream.do(Do="watch", Kinds=["node"], EveryMs=250)
+        return stream.until(lambda: stream.of_kind("node", Active=True), "a sample of the active node")[-1]["ActiveSinceMs"]
+
+
 def after_a_kill(rig, active, other):
     active.kill()
+    killed_ms = time.time() * 1000
     become(other, "active")
+    wait_for(lambda: active_since_ms(other) >= killed_ms, 20, "the time in the role to count from the promotion")
     wait_for(lambda: quietly(lambda: serves(rig, other, "killed")), 20, "VIP-07: the address to move after a kill")
     active.start(wrapper=drop_in(rig, False), wait=False)
     wait_whole(other, active)
