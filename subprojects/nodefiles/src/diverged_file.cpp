@@ -2,10 +2,12 @@
 
 #include "store/file_path.hpp"
 #include "store/file_records.hpp"
+#include "store/key_records.hpp"
 #include "util/json_depth.hpp"
 #include "util/json_text.hpp"
 
 #include <algorithm>
+#include <set>
 
 namespace holdfast::standby {
 
@@ -14,6 +16,7 @@ namespace {
 /// Store prefixes that begin so are the server's own.
 constexpr char hidden_mark = '_';
 constexpr std::uint64_t file_line_format = 2;
+constexpr std::uint64_t record_line_format = 3;
 
 /// The revision that the writer of `tx` saw there.
 std::optional<std::uint64_t> revision_before(const msg::transaction& tx, const msg::mutation& change) {
@@ -41,6 +44,30 @@ std::string escaped_etcd_key(std::string_view key) {
     else
       out += {'\\', 'x', digits[byte >> 4U], digits[byte & 0xfU]};
   }
+  return out;
+}
+
+/// The prefix under which a user's write to one of the server's own prefixes is listed; empty for any other change.
+/// `with_lifetime` has the keys that belong to their holders, which notice the loss themselves.
+std::string_view listed_prefix(const msg::mutation& change, const std::set<std::string_view>& with_lifetime) {
+  if (change.prefix == "_passwords")
+    return change.json ? diverged_passwords_prefix : ""; // otherwise the user's deletion is listed
+  if (change.prefix == "_contents")
+    return diverged_packs_prefix;
+  const bool is_users_key = change.prefix == msg::keys_prefix && !change.key.starts_with(".holdfast/");
+  return is_users_key && !with_lifetime.contains(change.key) ? diverged_keys_prefix : "";
+}
+
+/// Those that get a lifetime, or had one and are deleted.
+std::set<std::string_view> keys_with_lifetime(const msg::transaction& tx) {
+  std::set<std::string_view> stored;
+  for (const auto& one : tx.mutations)
+    if (one.prefix == msg::keys_prefix && one.json)
+      stored.insert(one.key);
+  std::set<std::string_view> out;
+  for (const auto& one : tx.mutations)
+    if (one.prefix == msg::key_lifetimes_prefix && (one.json || !stored.contains(one.key)))
+      out.insert(one.key);
   return out;
 }
 
@@ -85,11 +112,14 @@ std::string to_line(const diverged_head& head) {
 
 std::string to_lines(std::uint64_t index, const msg::transaction& change, std::uint64_t& hidden) {
   std::string out;
+  const auto with_lifetime = keys_with_lifetime(change);
   for (const auto& one : change.mutations) {
     const bool is_users_file = !one.key.ends_with('/') && !msg::is_unpacked_name(one.prefix, one.key);
     const auto file_kind = is_users_file ? msg::public_name(one.prefix) : std::string_view();
     const bool is_etcd_key = one.prefix == etcd_keys_prefix && one.json;
-    if (!is_etcd_key && file_kind.empty() && (one.prefix.empty() || one.prefix.front() == hidden_mark)) {
+    const auto listed = listed_prefix(one, with_lifetime);
+    if (!is_etcd_key && file_kind.empty() && listed.empty() &&
+        (one.prefix.empty() || one.prefix.front() == hidden_mark)) {
       ++hidden;
       continue;
     }
@@ -102,12 +132,16 @@ std::string to_lines(std::uint64_t index, const msg::transaction& change, std::u
       out += line.raw("Object", one.json->ends_with('\1') ? "null" : "{}").take() + '\n';
       continue;
     }
-    line.text("Prefix", file_kind.empty() ? std::string_view(one.prefix) : file_kind).text("Key", one.key);
-    if (!file_kind.empty())
-      line.number("Format", file_line_format);
+    if (!listed.empty())
+      line.text("Prefix", listed).text("Key", one.key).number("Format", record_line_format);
+    else if (!file_kind.empty())
+      line.text("Prefix", file_kind).text("Key", one.key).number("Format", file_line_format);
+    else
+      line.text("Prefix", one.prefix).text("Key", one.key);
     if (const auto replaced = revision_before(change, one))
       line.number("Replaced", *replaced);
-    out += line.raw("Object", one.json.value_or("null")).take() + '\n';
+    const bool only_named = one.json && !listed.empty() && listed != diverged_keys_prefix;
+    out += line.raw("Object", only_named ? "{}" : one.json.value_or("null")).take() + '\n';
   }
   return out;
 }

@@ -3,6 +3,7 @@
 
     standby_fork.py DAEMON HOLDFAST [TEST…]
 """
+import base64
 import json
 import re
 import sys
@@ -91,6 +92,71 @@ def test_overtaken_active(place, holdfast):
     expect(note_of(second, "lost") == "older" and note_of(second, "disputed") == "newer", "C-11: what --apply did")
 
 
+def reapplied(cli, older, newer):
+    wait_whole(newer, older)
+    (file,) = wait_for(lambda: files_aside(older), LIMIT, "a file of diverged writes")
+    code, out, error = cli.run(newer, "ha", "diverged", str(file), "--apply")
+    expect(code == 0, error)
+    return {f"{row['Prefix']}/{row['Key']}": row["Result"].partition(":")[0] for row in json.loads(out)}, error
+
+
+def test_diverged_keys(place, holdfast):
+    def put(node, key, value):
+        node.client().call("PUT", f"kv/{key}", value, {"Content-Type": "application/octet-stream"})
+
+    def values():
+        rows = second.client().call("GET", "kv?prefix=a/&decode=true")["Keys"]
+        return {row["Key"]: (base64.b64decode(row["Value"]), row["Sealed"]) for row in rows}
+
+    cli, linked = Cli(holdfast, place.path / "home"), LinkedPair(place)
+    first, second = linked.start()
+    for key in ("changed", "deleted", "disputed", "gone", "spared", "sealed?sealed=true"):
+        put(first, f"a/{key}", b"shared")
+    wait_equal_logs(first, second)
+    linked.cut()
+    become(second, "active", force=True)
+    binary = bytes(range(256))
+    for key in ("new", "changed", "disputed", "gone", "lock?ttl=1h", "released?ttl=1h"):
+        put(first, f"a/{key}", binary)
+    put(first, "a/empty", b"")
+    put(first, "a/sealed", b"top secret")
+    etag = first.client().request("GET", "/api/v3/kv/a/released")[1]["etag"]
+    first.client().call("DELETE", "kv/a/released", None, {"If-Match": etag})
+    first.client().call("POST", "kv", {"Changes": [{"Key": f"a/{key}", "Delete": True} for key in ("deleted", "spared")]})
+    put(second, "a/disputed", b"newer")
+    put(second, "a/spared", b"newer")
+    second.client().call("DELETE", "kv/a/gone")
+    linked.heal()
+    results, _ = reapplied(cli, first, second)
+    wanted = {**dict.fromkeys(("new", "changed", "empty", "sealed"), "written again"), "deleted": "deleted again",
+              "disputed": "kept as it is", "spared": "kept as it is", "gone": "left out"}
+    expect(results == {f"kv/a/{key}": result for key, result in wanted.items()}, results)
+    wanted = {"a/new": (binary, False), "a/changed": (binary, False), "a/empty": (b"", False), "a/sealed": (b"top secret", True),
+              "a/disputed": (b"newer", False), "a/spared": (b"newer", False)}
+    expect(values() == wanted, values())
+    expect(base64.b64encode(b"top secret")[:12].decode() not in files_aside(first)[0].read_text(), "the file has a sealed value")
+    results, _ = reapplied(cli, first, second)
+    expect("written again" not in results.values() and values() == wanted, f"the second run changed something: {results}")
+
+
+def test_diverged_passwords_and_packs(place, holdfast):
+    cli, linked = Cli(holdfast, place.path / "home"), LinkedPair(place)
+    first, second = linked.start()
+    first.client().call("POST", "users", {"Name": "operator"})
+    wait_equal_logs(first, second)
+    linked.cut()
+    become(second, "active", force=True)
+    pack = {"meta": {"Name": "site", "Version": "1.0.0"}, "sections": {"profiles": {"packed": {"Name": "packed"}}}}
+    first.client().call("POST", "contents", pack)
+    first.client().call("PUT", "users/operator/password", {"Password": "a word of the older line"})
+    linked.heal()
+    results, warning = reapplied(cli, first, second)
+    expect([results.get(name) for name in ("passwords/operator", "contents/site", "profiles/packed")] == ["lost"] * 3, results)
+    expect("3 change(s) cannot be reapplied" in warning, warning)
+    expect("Hash" not in files_aside(first)[0].read_text().replace("PasswordHash", ""), "the file has a password's hash")
+    second.client().call("POST", "contents", pack)
+
+
 def test_password_of_the_older_line(place, _):
     """C-11: an account that only the overtaken active knew opens nothing there once its log is cut, though it was in use."""
     def status():
@@ -139,4 +205,5 @@ def test_crash_points(place, _):
 
 
 if __name__ == "__main__":
-    run_apart((test_overtaken_active, test_password_of_the_older_line, test_crash_points), *sys.argv[1:3], chosen=sys.argv[3:])
+    run_apart((test_overtaken_active, test_diverged_keys, test_diverged_passwords_and_packs, test_password_of_the_older_line,
+               test_crash_points), *sys.argv[1:3], chosen=sys.argv[3:])

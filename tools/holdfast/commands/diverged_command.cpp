@@ -3,6 +3,8 @@
 #include "tools/holdfast/backup/content_file.hpp"
 #include "tools/holdfast/client/file_upload.hpp"
 #include "tools/holdfast/commands/commands.hpp"
+#include "tools/holdfast/keys/diverged_keys.hpp"
+#include "util/json_value.hpp"
 
 #include <algorithm>
 #include <array>
@@ -177,15 +179,33 @@ std::string upload_again(session& server, const lost_object& lost, std::uint64_t
   return "written again";
 }
 
+/// What the user must do about a change that cannot be reapplied; empty for any other.
+std::string reason_for_loss(const lost_object& lost) {
+  if (lost.prefix == standby::diverged_etcd_prefix)
+    return "lost: etcd writes cannot be reapplied";
+  if (lost.prefix == standby::diverged_passwords_prefix)
+    return "lost: set the password again with holdfast users password " + lost.key;
+  if (lost.prefix == standby::diverged_packs_prefix)
+    return lost.object == "null" ? "lost: run holdfast contents destroy " + lost.key
+                                 : "lost: upload the content pack again";
+  // As a writable object, it would be in the way of that upload.
+  if (const auto object = json::parse(lost.object);
+      object && json::flag_at(*object, "ReadOnly") && !json::text_at(*object, "Bundle").empty())
+    return "lost: upload the content pack " + json::string_at(*object, "Bundle") + " again";
+  return {};
+}
+
 void apply_changes(const standby::diverged_text& text, const std::string& content_folder, context& c) {
   document rows{rapidjson::kArrayType};
   std::size_t failed = 0;
+  std::size_t not_reapplied = 0;
+  diverged_keys keys(c.server(), text.head.from);
   for (const auto& lost : last_states(text)) {
-    std::string result;
+    auto result = reason_for_loss(lost);
     try {
-      if (lost.prefix == standby::diverged_etcd_prefix)
-        result = "lost: etcd writes cannot be reapplied";
-      else
+      if (lost.prefix == standby::diverged_keys_prefix)
+        result = keys.reapply(lost.key, lost.object, lost.replaced.value_or(0) != 0);
+      else if (result.empty())
         result = lost.is_file ? upload_again(c.server(), lost, text.head.from, content_folder)
                               : write_again(c.server(), lost, text.head.from);
     } catch (const no_answer&) {
@@ -194,6 +214,8 @@ void apply_changes(const standby::diverged_text& text, const std::string& conten
       result = std::string("refused: ") + refused.what();
       ++failed;
     }
+    if (result.starts_with("lost:") && lost.prefix != standby::diverged_etcd_prefix) // those have their own warning
+      ++not_reapplied;
     value row{rapidjson::kObjectType};
     add_text(rows, row, "Prefix", lost.prefix);
     add_text(rows, row, "Key", lost.key);
@@ -201,6 +223,8 @@ void apply_changes(const standby::diverged_text& text, const std::string& conten
     rows.PushBack(row, rows.GetAllocator());
   }
   c.print(rows);
+  if (not_reapplied > 0)
+    c.warnings()(std::to_string(not_reapplied) + " change(s) cannot be reapplied: see the results that begin with 'lost'");
   if (failed > 0)
     throw failure{std::to_string(failed) + " of the objects were refused: see Result, then run it again"};
 }

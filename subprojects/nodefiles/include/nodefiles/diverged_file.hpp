@@ -4,6 +4,8 @@
 // missing where the writer did not look; Object null: deleted. Hidden prefixes are counted in the last line {"Hidden":n}, not
 // shown. A line with "Format":2 is a file, ISO or plugin provider; its content is diverged/content/<SHA-256>. Pure.
 // A line with the prefix `etcd` names a changed etcd key, with \xNN for other bytes than printable ASCII; its value is not saved.
+// Lines with "Format":3 have one of three prefixes. `kv` is a key without a lifetime, and its Object the record of
+// store/key_records.hpp. `passwords` and `contents` only name a user or a content pack, with the Object {} or null.
 // Requirements: C-11.
 #pragma once
 
@@ -19,6 +21,9 @@
 namespace holdfast::standby {
 
 inline constexpr std::string_view diverged_etcd_prefix = "etcd";
+inline constexpr std::string_view diverged_keys_prefix = "kv";
+inline constexpr std::string_view diverged_passwords_prefix = "passwords";
+inline constexpr std::string_view diverged_packs_prefix = "contents";
 
 struct diverged_head {
   msg::epoch epoch;       ///< in which the changes were made
