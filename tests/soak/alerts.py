@@ -57,6 +57,7 @@ def watch_scenario(chaos, scenario):
     with tempfile.TemporaryDirectory(prefix="holdfast-alerts-") as name:
         folder = pathlib.Path(name)
         text = text.replace("wait for new-active within", "wait")  # R10 comes at an index, and so maybe during the first wait
+        text = re.sub(r"^cut .*^liveness .*?\n", "", text, flags=re.M | re.S)  # R14 ends with faults that stay, and would fire too
         (folder / "watched.chaos").write_text(re.sub(r"^wait 1500ms", "wait 20s", text, count=1, flags=re.M) + f"wait {WATCHED_FOR}s\n")
         with subprocess.Popen([chaos, "run", "--report-times", "--follow", "--keep", folder, folder / "watched.chaos"],
                               text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as runner:
