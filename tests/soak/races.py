@@ -32,6 +32,7 @@ def runs(sanitized, plain):
                "standby_sync": [cli], "standby_cluster": [cli], "removal": [cli], "vip_faults": ["--random", "2"],
                "inspection": [cli], "audit": [], "isolation": [cli], "every_actor": ["active", "passive"],
                "deltas": [cli], "rendering": [cli], "boot_isos": [cli], "boot_http": [], "etcdctl": [],
+               "formation": [cli], "api_ca": [cli], "starter": [cli],
                "keys": [cli, plain / "tools/chaos/clock_shift.so", "many_watchers", "watches"]}
     return {"runtime": [sanitized / "tests/unit/runtime/unit_runtime"], "tasks": [sanitized / "tests/unit/runtime/unit_tasks"],
             **{name: script(name, *arguments) for name, arguments in scripts.items()},
