@@ -53,7 +53,7 @@ std::string_view listed_prefix(const msg::mutation& change, const std::set<std::
   if (change.prefix == "_passwords")
     return change.json ? diverged_passwords_prefix : ""; // otherwise the user's deletion is listed
   if (change.prefix == "_contents")
-    return diverged_packs_prefix;
+    return change.key == "BasicStore" ? "" : diverged_packs_prefix; // every node has that one
   const bool is_users_key = change.prefix == msg::keys_prefix && !change.key.starts_with(".holdfast/");
   return is_users_key && !with_lifetime.contains(change.key) ? diverged_keys_prefix : "";
 }
@@ -117,7 +117,7 @@ std::string to_lines(std::uint64_t index, const msg::transaction& change, std::u
     const bool is_users_file = !one.key.ends_with('/') && !msg::is_unpacked_name(one.prefix, one.key);
     const auto file_kind = is_users_file ? msg::public_name(one.prefix) : std::string_view();
     const bool is_etcd_key = one.prefix == etcd_keys_prefix && one.json;
-    const auto listed = listed_prefix(one, with_lifetime);
+    const auto listed = change.principal == "system" ? "" : listed_prefix(one, with_lifetime);
     if (!is_etcd_key && file_kind.empty() && listed.empty() &&
         (one.prefix.empty() || one.prefix.front() == hidden_mark)) {
       ++hidden;

@@ -117,11 +117,17 @@ std::string write_again(session& server, const lost_object& lost, std::uint64_t 
   look.path = join(lost.prefix, lost.key);
   const reply there = server.call_any(std::move(look));
   const bool gone = lost.object == "null";
+  const auto object = json::parse(lost.object);
+  // As a writable object, that of a pack would be in the way of the pack's upload.
+  const auto pack = object && json::flag_at(*object, "ReadOnly") ? json::string_at(*object, "Bundle") : "";
+  const auto upload_pack = [&pack] { return "lost: upload the content pack " + pack + " again"; };
   if (there.status == 404) {
     if (gone)
       return "deleted there too";
     if (lost.replaced.value_or(0) != 0)
       return "left out: deleted on the active since the fork";
+    if (!pack.empty())
+      return upload_pack();
     (void)server.send("POST", lost.prefix, lost.object);
     return "written again";
   }
@@ -141,6 +147,8 @@ std::string write_again(session& server, const lost_object& lost, std::uint64_t 
     return "the same there";
   if (!untouched)
     return changed;
+  if (!pack.empty())
+    return upload_pack();
   (void)server.send("PATCH", join(lost.prefix, lost.key),
                     to_compact(patch)); // its tests catch a change meanwhile
   return "written again";
@@ -188,10 +196,6 @@ std::string reason_for_loss(const lost_object& lost) {
   if (lost.prefix == standby::diverged_packs_prefix)
     return lost.object == "null" ? "lost: run holdfast contents destroy " + lost.key
                                  : "lost: upload the content pack again";
-  // As a writable object, it would be in the way of that upload.
-  if (const auto object = json::parse(lost.object);
-      object && json::flag_at(*object, "ReadOnly") && !json::text_at(*object, "Bundle").empty())
-    return "lost: upload the content pack " + json::string_at(*object, "Bundle") + " again";
   return {};
 }
 
