@@ -15,7 +15,7 @@ struct installed_program {
   std::uint64_t oldest_protocol = 1; ///< that it speaks with members, as the next one
   std::uint64_t newest_protocol = 1;
   std::string trouble; ///< why it cannot be run; empty: it can
-  bool silent = false; ///< the trouble is that it printed nothing in time
+  bool silent = false; ///< the trouble may pass: it printed nothing in time, or the host lacked resources
 };
 
 } // namespace holdfast::msg

@@ -24,8 +24,19 @@ namespace holdfast::daemon {
 
 namespace {
 
-constexpr int program_patience_ms = 5'000;
-constexpr const char* no_output = "no output";
+constexpr int program_patience_ms = 10'000;
+
+struct program_output {
+  std::string line;
+  bool transient =
+      false; ///< `line` is an error that a busy host may have caused, and says nothing of the program
+};
+
+program_output start_failure(int error) {
+  return {.line = std::generic_category().message(error),
+          .transient =
+              error == EAGAIN || error == ENOMEM || error == EMFILE || error == ENFILE || error == ETXTBSY};
+}
 
 msg::installed_program this_program() {
   return {.replaced = false,
@@ -44,17 +55,17 @@ std::string name_at_start() {
 }
 
 /// The first line that the program writes to either stream, or why it was not started. It gets nothing else of this process.
-std::string first_line_of(std::string path, std::string option) {
+program_output first_line_of(std::string path, std::string option) {
   std::array<int, 2> ends{};
   if (::pipe2(ends.data(), O_CLOEXEC) != 0)
-    return std::generic_category().message(errno);
+    return start_failure(errno);
   const net::unique_fd from(ends[0]);
   net::unique_fd into(ends[1]);
   const util::process_options program{.arguments = {std::move(path), std::move(option)},
                                       .streams = {util::null_stream, into.get(), into.get()}};
   pid_t child = -1;
   if (const int error = util::spawn_process(program, child))
-    return std::generic_category().message(error);
+    return start_failure(error);
   into = net::unique_fd();
   pollfd wait{from.get(), POLLIN, 0};
   std::string text(512, '\0');
@@ -63,13 +74,15 @@ std::string first_line_of(std::string path, std::string option) {
   ::kill(child, SIGKILL);
   util::wait_for_process(child);
   text.resize(got > 0 ? static_cast<std::size_t>(got) : 0);
-  return text.substr(0, text.find('\n'));
+  text = text.substr(0, text.find('\n'));
+  return {.line = text.empty() ? "no output" : text, .transient = text.empty()};
 }
 
 msg::installed_program ask_program(const std::string& path) {
   msg::installed_program out;
   out.replaced = true;
-  if (rapidjson::Document told; msg::parse_object(first_line_of(path, "--compatibility"), told)) {
+  auto output = first_line_of(path, "--compatibility");
+  if (rapidjson::Document told; msg::parse_object(output.line, told)) {
     out.version = msg::text_at(told, "Version");
     out.format = msg::number_at(told, "Format");
     out.oldest_protocol = msg::number_at(told, "OldestProtocol");
@@ -77,12 +90,15 @@ msg::installed_program ask_program(const std::string& path) {
   }
   if (!out.version.empty())
     return out;
-  const auto line = first_line_of(path, "--version");
+  // Release 0.1.0 refuses the first option with a message. A program that gave no response may be of any release.
+  if (!output.transient)
+    output = first_line_of(path, "--version");
+  const auto& line = output.line;
   if (const std::string name = "holdfastd "; line.starts_with(name) && line.size() > name.size())
     out.version = line.substr(name.size());
   else
-    out.trouble = path + " does not run: " + (line.empty() ? no_output : line);
-  out.silent = line.empty();
+    out.trouble = path + " does not run: " + line;
+  out.silent = output.transient;
   return out;
 }
 

@@ -72,6 +72,20 @@ def refusals(cli, cluster, services):
     alone.kill()
 
 
+def a_busy_host(_, cluster, services):
+    """A program that fails to respond once is asked again, and is not taken for 0.1.0, which knows only --version."""
+    node = cluster.nodes[0]
+    running = os.readlink(node.daemon)
+    newer = json.dumps({"Version": "9.9.9", "Format": 6, "OldestProtocol": 1, "NewestProtocol": 51})
+    services.install(services.pretend(f"""
+        [ "$1" != --version ] || exec echo holdfastd 9.9.9
+        [ -e "$0.asked" ] || {{ : >"$0.asked"; kill -KILL $$; }}
+        echo '{newer}'"""), [node])
+    told = wait_for(lambda: (row := health(node)) and row["Installed"] and row, 30, "its version")
+    expect(told["InstalledFormat"] == 6, f"{told}")
+    services.install(running, [node])
+
+
 def under_load(cli, cluster, services):
     """VER-05, B-13: each member restarts once, the active one last, and the clients notice nothing."""
     services.install()
@@ -194,7 +208,7 @@ def main():
             wait_member(cluster, node)
         cli = Cli(os.path.abspath(sys.argv[2]), workplace.path / "home")
         with services:
-            run_tests([refusals, under_load, killed_at_each_step, a_member_stays_away, a_drain_by_command, two_ask_at_once],
+            run_tests([refusals, a_busy_host, under_load, killed_at_each_step, a_member_stays_away, a_drain_by_command, two_ask_at_once],
                       cli, cluster, services)
 
 
