@@ -77,8 +77,14 @@ class Cluster:
         return state
 
     def enroll(self, node, via=None, **more):
-        body = self.join_body(node, via, **more)
-        answer = node.client().call("POST", "system/consensus/enroll", body)
+        def attempt():
+            return node.client().call("POST", "system/consensus/enroll", self.join_body(node, via, **more))
+        try:
+            answer = attempt()
+        except AssertionError as error:  # with a period of seconds, a rotation can fall between the introduction and the join
+            if "--root-rotation" not in self.extra or "new introduction" not in str(error):
+                raise
+            answer = attempt()
         wait_for(lambda: node_serves(node), 20, f"{node.address} to serve after its enrolment")
         return answer
 

@@ -205,8 +205,7 @@ awaitable<msg::cluster_answer> admission::check(const candidate& who, reservatio
   const auto& address = who.record.consensus_addr;
   if (const auto error = co_await reach(who.record.consensus_id, address); !error.empty()) // ENR-14
     co_return refused(outcome::invalid, "Member " + known_.state->consensus_addr +
-                                            " cannot reach the node at " + address + ": " + error +
-                                            ": allow traffic in both directions, then repeat the command");
+                                            " cannot reach the node at " + address + ": " + error);
   const auto api_error = co_await try_api(config_.executor, who.record.api_url);
   if (!api_error.empty())
     co_return refused(outcome::invalid, api_error);
@@ -227,8 +226,7 @@ awaitable<msg::cluster_answer> admission::check(const candidate& who, reservatio
     if (seen.status == outcome::invalid)
       co_return refused(outcome::invalid, "Member " + where.consensus_addr + " cannot reach the node at " +
                                               address + ": " +
-                                              (seen.messages.empty() ? "" : seen.messages.front()) +
-                                              ": allow traffic in both directions, then repeat the command");
+                                              (seen.messages.empty() ? "" : seen.messages.front()));
   }
   const bool keeps_log = co_await has_beginning(who.log);
   const auto incarnation = next_incarnation(now.members);

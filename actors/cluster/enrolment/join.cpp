@@ -227,11 +227,9 @@ awaitable<msg::cluster_answer> join::agree(net::http_client& client, join_intent
     if (error.empty())
       continue;
     co_await tell_active(client, intent, msg::admission_phase::cancel);
-    co_return refused(outcome::invalid,
-                      "This node (" + posted.consensus_addr + ") cannot reach member " +
-                          member.consensus_addr + ": " + error +
-                          ": allow traffic in both directions, or remove that member if it is "
-                          "permanently lost, then repeat the command");
+    co_return refused(outcome::invalid, "This node (" + posted.consensus_addr + ") cannot reach member " +
+                                            member.consensus_addr + ": " + error +
+                                            ". If that member is permanently lost, remove it first");
   }
   co_return checked;
 }

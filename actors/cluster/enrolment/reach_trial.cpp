@@ -15,6 +15,9 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr auto reach_limit = 3s;
+constexpr const char* certificate_advice =
+    ": check the address and the clocks, then repeat the command. "
+    "If the cluster's CA was rotated meanwhile, a joining node needs a new introduction";
 
 /// Ends the wait at the first outcome of a dial.
 class trial final : public net::peer_observer {
@@ -25,14 +28,15 @@ public:
   void on_link_up(const net::peer_link_ptr&) override { settle({}); }
   void on_frame(net::peer_link&, const net::peer_frame&) override {}
   void on_link_down(net::peer_link&, std::string_view) override {}
-  void on_dial_failed(const std::string&, net::link_purpose, net::dial_trouble,
+  void on_dial_failed(const std::string&, net::link_purpose, net::dial_trouble trouble,
                       const std::string& message) override {
-    settle(message);
+    settle(message + (trouble == net::dial_trouble::tls ? certificate_advice : network_advice));
   }
   void on_hello_refused(const std::string&, net::link_purpose, net::hello_verdict verdict,
                         const std::string& message) override {
     // It judged this node's hello, so both handshakes are through; who is a member is not asked here.
-    settle(verdict == net::hello_verdict::not_admitted || verdict == expected_ ? std::string() : message);
+    settle(verdict == net::hello_verdict::not_admitted || verdict == expected_ ? std::string()
+                                                                               : message + network_advice);
   }
 
   runtime::timer done;
@@ -79,7 +83,8 @@ boost::asio::awaitable<std::string> try_reach(boost::asio::any_io_executor execu
   const auto dialler = network.dial(peer, where, net::link_purpose::watch);
   boost::system::error_code cut_short;
   co_await watch.done.async_wait(boost::asio::redirect_error(boost::asio::use_awaitable, cut_short));
-  co_return watch.outcome.value_or("no response within " + std::to_string(reach_limit.count()) + " s");
+  co_return watch.outcome.value_or("no response within " + std::to_string(reach_limit.count()) + " s" +
+                                   network_advice);
 }
 
 boost::asio::awaitable<std::string> try_api(boost::asio::any_io_executor executor, std::string api_url) {

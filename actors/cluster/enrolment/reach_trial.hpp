@@ -35,9 +35,11 @@ private:
   std::unique_ptr<net::peer_network> network_;
 };
 
+inline constexpr const char* network_advice = ": allow traffic in both directions, then repeat the command";
+
 /// Calls node `peer` at `where` from settings.own. Empty when both sides believed each other, also when the
 /// other then said that it does not take this node as a member (yet), or gave the `expected` verdict; else
-/// why not, for people. The arguments must outlive the wait.
+/// why not, with the remedy. The arguments must outlive the wait.
 [[nodiscard]] boost::asio::awaitable<std::string>
 try_reach(boost::asio::any_io_executor executor, const net::peer_settings& settings,
           const net::peer_credentials& credentials, const std::string& peer, const net::net_address& where,

@@ -1,5 +1,6 @@
 #include "actors/cluster/operation/own_addresses.hpp"
 
+#include "actors/cluster/enrolment/reach_trial.hpp"
 #include "actors/cluster/own_record.hpp"
 #include "actors/runtime/tasks.hpp"
 #include "net/resolver.hpp"
@@ -170,7 +171,7 @@ awaitable<std::string> own_addresses::check_reachable(std::map<std::string, bool
     if (seen.status == outcome::invalid || (!seen.ok() && was_up))
       co_return "Member " + record.name + " and " + state->consensus_addr +
           " cannot reach each other: " + seen.messages.front() +
-          ": allow traffic in both directions, then repeat the command";
+          (seen.status == outcome::invalid ? "" : network_advice);
   }
   co_return std::string();
 }

@@ -187,8 +187,22 @@ def active_leaps(cluster, clocks):
     listener.close()
 
 
+def outdated_introduction(workplace):
+    """A join with the roots of before a rotation is refused, and the error's remedy works."""
+    cluster = Cluster(workplace, count=2, extra=STEADY_ACTIVE).start()
+    first, second = cluster.nodes
+    cluster.found(first)
+    body = cluster.join_body(second)
+    ask_rotation(first)
+    status, _, text = second.client().request("POST", "/api/v3/system/consensus/enroll", body)
+    expect(status == 422 and b"new introduction" in text and b"allow traffic" not in text, f"{status}: {text}")
+    cluster.enroll(second)
+
+
 def stories(daemon, library):
     need_program("openssl")
+    with Workplace(daemon) as workplace:
+        outdated_introduction(workplace)
     with Workplace(daemon) as workplace:
         cluster = Cluster(workplace, extra=STEADY_ACTIVE)
         clocks = own_clocks(library, workplace.path, cluster.nodes)
