@@ -35,8 +35,14 @@ class Operator:
         self.report = self.json("apply - " + options, typed, code)
         return [f"{one['Kind']}/{one['Name']} {one['Result']}" for one in self.report["Objects"]]
 
-    def log_index(self):
-        return self.api.call("GET", "system/consensus/verify")["LastIndex"]
+    def log_state(self):
+        return self.api.call("GET", "system/consensus/verify")
+
+    def expect_no_write(self, before):
+        """`before` is a log_state(). The daemon itself appends one state hash, 10 s after a write; an object takes more bytes."""
+        after = self.log_state()
+        expect(after["LastIndex"] - before["LastIndex"] <= 1 and after["LogBytes"] - before["LogBytes"] < 100
+               and after["StateHash"][16:] == before["StateHash"][16:], f"the log changed from {before} to {after}")
 
     def account(self, name, *claims):
         """Creates a user with these claims, and returns the options that log in."""

@@ -64,13 +64,13 @@ def test_dry_run_and_second_run_write_nothing(place, binary):
     operator = Operator(place, binary)
     changed = SITE.replace("hunter2", "hunter3").replace(", search: lab", "").replace("1.10", "new")
     for text in (SITE, changed):
-        before = operator.log_index()
+        before = operator.log_state()
         predicted = operator.json("apply - --dry-run --diff", text)
-        equal(operator.log_index(), before)
+        operator.expect_no_write(before)
         equal(operator.json("apply - --diff", text), predicted | {"DryRun": False})
-        before = operator.log_index()
+        before = operator.log_state()
         contains(operator.run("apply -", text), "14 unchanged; nothing was changed")
-        equal(operator.log_index(), before)
+        operator.expect_no_write(before)
     equal([one["Changes"] for one in predicted["Objects"] if one["Result"] == "updated"],
           [[{"Field": "Params.dns", "Old": {"search": "lab", "servers": ["a", "b"]}, "New": {"servers": ["a", "b"]}},
             {"Field": "Params.ipmi/pin", "Old": "(hidden)", "New": "(hidden)"}],
@@ -110,7 +110,7 @@ def test_files_and_directories(place, binary):
 def test_bad_input_changes_nothing(place, binary):
     operator = Operator(place, binary)
     operator.api.call("POST", "machines", {"Name": "old", "Uuid": "11111111-2222-3333-4444-55555555aaaa"})
-    before = operator.log_index()
+    before = operator.log_state()
     for text, message in (
             ("Name: p2", "line 3: the object has no Kind"),
             ("{Kind: jobs}", "cannot apply the kind 'jobs'"),
@@ -132,7 +132,7 @@ def test_bad_input_changes_nothing(place, binary):
             printed = operator.run(f"apply - {options}", f"{{Kind: profiles, Name: p1}}\n---\n{text}\n", code=1)
             contains(printed, message)
             contains(printed, "Nothing was changed")
-    equal(operator.log_index(), before)
+    operator.expect_no_write(before)
 
 
 def test_machine_progress_and_secrets_stay(place, binary):
@@ -143,10 +143,10 @@ def test_machine_progress_and_secrets_stay(place, binary):
     for state in ("running", "failed"):
         operator.api.call("PATCH", f"jobs/{job}", replace("/State", state))
     operator.api.call("PUT", "users/bob/password", {"Password": "revokes"})
-    before = operator.log_index()
+    before = operator.log_state()
     contains(operator.run("apply - --kind machines", machine), "kept Runnable")
     equal(operator.results(user, "--kind users"), ["users/bob unchanged"])
-    equal(operator.log_index(), before)
+    operator.expect_no_write(before)
     contains(operator.run("apply - --kind machines --force", machine), "web1 updated: Runnable")
     for name, work in (("idle", "Stage: setup, Tasks: [greet]"), ("held", "Workflow: install")):
         text = f"{{Kind: machines, Name: {name}, {work}, OS: debian, Runnable: false}}"
