@@ -11,6 +11,7 @@ from cluster_tools import expect, run_tests
 from etcd_tools import Etcdctl, Grpc, by_role, etcd_cluster, etcd_port, patiently, prefix
 from harness import Workplace, wait_for
 from input_tools import contains, equal
+from pair_tools import metric
 
 
 def test_keys_and_leases(place, cluster):
@@ -60,6 +61,8 @@ def test_lock_and_elect_survive_a_failover(place, cluster):
         with other.running("lock", "job") as waiter, other.running("elect", "boss", "second") as rival, \
                 other.running("elect", "--listen", "boss") as observer:
             wait_for(lambda: (candidates(b"job/"), candidates(b"boss/")) == (2, 2) and "first" in observer.lines(), 10, "the rivals")
+            # A key can be visible before its writer has the response. A failover then leaves the outcome unknown, and etcdctl exits.
+            wait_for(lambda: metric(second, "holdfast_etcd_watches") == 3, 10, "the rivals and the observer to watch")
             active.kill()
             cluster.active()
             # It was granted later and for longer, so only renewals can have kept the lock's lease when it has expired.
