@@ -39,6 +39,11 @@ def skip_part(reason):
     print(f"skipped: {reason}", file=sys.stderr, flush=True)
 
 
+def is_sanitized(program):
+    code = pathlib.Path(program).read_bytes()
+    return b"__asan_init" in code or b"__tsan_init" in code
+
+
 def claim_place(places=200):
     """A number that no other running test has, and the socket that says so: the kernel frees it when this process ends."""
     for offset in range(places):
@@ -138,7 +143,7 @@ class Client:
         """The decoded answer of a request that must succeed."""
         status, _, data = self.request(method, "/api/v3/" + path, body, headers)
         if status >= 400:
-            raise AssertionError(f"{method} {path}: {status} {data[:400]!r}")
+            raise AssertionError(f"{method} {path}: {status} {data[:800]!r}")
         return json.loads(data) if data else None
 
 

@@ -4,7 +4,8 @@ import itertools
 import os
 import pathlib
 
-from harness import wait_for
+from cluster_tools import expect
+from harness import is_sanitized, skip_part, wait_for
 from input_tools import RAW, contains, equal
 
 MIB = 1 << 20
@@ -36,6 +37,17 @@ def create_until_refused(client, size, kind="profiles", stem="fill"):
 def peak_memory(node):
     lines = pathlib.Path(f"/proc/{node.process.pid}/status").read_text().splitlines()
     return next(int(line.split()[1]) << 10 for line in lines if line.startswith("VmHWM"))
+
+
+@contextlib.contextmanager
+def peak_grows_less(node, limit):
+    """Asserts that the block raises the node's peak memory by less than `limit` bytes."""
+    before = peak_memory(node)
+    yield
+    if is_sanitized(node.daemon):
+        skip_part("a sanitizer keeps freed memory, so the peak is not the daemon's")
+    else:
+        expect(peak_memory(node) - before < limit, f"memory grew from {before} to {peak_memory(node)} bytes")
 
 
 @contextlib.contextmanager

@@ -9,7 +9,7 @@ import socket
 import sys
 
 import _paths  # noqa: F401
-from harness import client_context, skip_part
+from harness import client_context, is_sanitized, skip_part
 from input_tools import RAW, contains, equal, headers_of, replace, status_of, write_file
 from pair_tools import options, run_apart
 from recovery_tools import Operator
@@ -152,7 +152,7 @@ def test_limits(place, holdfast):
 
 
 def test_out_of_memory(place, _):
-    if "log_path" in os.environ.get("ASAN_OPTIONS", ""):  # newer Meson always sets the variable
+    if is_sanitized(place.daemon):
         return skip_part("a sanitizer's shadow memory does not fit into RLIMIT_DATA")
     cores = ",".join(map(str, sorted(os.sched_getaffinity(0))[:2]))  # thread stacks count against the limit
     client = place.node().start(wrapper=["taskset", "-c", cores, "prlimit", "--data=682000000"]).client()

@@ -215,7 +215,8 @@ def role_moves(place):
 
 def arrival_before_the_close(place):
     """A client that connects after the last accept of a stopping daemon is refused, not reset."""
-    node, trace = place.node().start(), place.path / "trace"
+    node = place.node().start(["env", "LSAN_OPTIONS=detect_leaks=0"])  # LeakSanitizer fails in a process that exits under strace
+    trace = place.path / "trace"
     rows = map(str.split, pathlib.Path("/proc/net/tcp").read_text().splitlines() + pathlib.Path("/proc/net/tcp6").read_text().splitlines())
     listeners = [f"--trace-path=socket:[{row[9]}]" for row in rows if row[1].endswith(f":{node.api_port:04X}") and row[3] == "0A"]
     with trace.open("w") as output:

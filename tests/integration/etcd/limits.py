@@ -15,7 +15,7 @@ from etcd_tools import MESSAGES, Gateway, Grpc, Stream, encoded, patiently, pref
 from harness import USER, Workplace, free_port, wait_for
 from input_tools import contains, equal
 from pair_tools import metric
-from space_tools import MIB, peak_memory
+from space_tools import MIB, peak_grows_less
 from timing import DEADLINE
 
 import h2.config  # isort: skip
@@ -91,11 +91,10 @@ def test_sizes(node, client, __):
     error = refusal(client.put, b"k", bytes(3 << 20))
     equal((error.code, error.text[:38]), (8, "grpc: received message larger than max"))
     read = {"request_txn": {"success": [{"request_range": {"key": b"k" * 1000}}] * 4}}
-    before = peak_memory(node)
-    contains(refusal(client.call, "Txn", success=[read] * 100).text, "MiB: ask for fewer")
-    contains(refusal(client.call, "Txn", success=[{"request_put": {"key": b"undone"}}, *[read] * 100]).text, "MiB: ask for fewer")
-    equal((client.get(b"undone"), client.get(b"k")), (None, None))
-    expect(peak_memory(node) - before < 64 * MIB, f"the refused responses took {peak_memory(node) - before} bytes")
+    with peak_grows_less(node, 64 * MIB):
+        contains(refusal(client.call, "Txn", success=[read] * 100).text, "MiB: ask for fewer")
+        contains(refusal(client.call, "Txn", success=[{"request_put": {"key": b"undone"}}, *[read] * 100]).text, "MiB: ask for fewer")
+        equal((client.get(b"undone"), client.get(b"k")), (None, None))
 
 
 def test_large_values_in_responses(_, client, __):

@@ -12,7 +12,7 @@ import sys
 import _paths  # noqa: F401
 from cluster_tools import expect, run_tests
 from etcd_tools import MESSAGES, METHODS, UNAVAILABLE, Grpc, Stream, by_role, etcd_cluster, etcd_options, prefix, refusal
-from harness import PASSWORD, Workplace, skip_part, wait_for
+from harness import PASSWORD, Workplace, is_sanitized, skip_part, wait_for
 from input_tools import RAW, contains, equal
 from limits import fill
 from timing import DEADLINE
@@ -123,7 +123,7 @@ def test_renewals_pass_a_commit(place):
 
 def test_little_memory(place):
     """A third of the rlimit counts, so the member has 512 MiB."""
-    if any(name in pathlib.Path(place.daemon).read_bytes() for name in (b"__asan_init", b"__tsan_init")):
+    if is_sanitized(place.daemon):
         return skip_part("a sanitizer's shadow memory does not fit into RLIMIT_DATA")
     cores = ",".join(map(str, sorted(os.sched_getaffinity(0))[:2]))
     with one_node(place, "small", ["taskset", "-c", cores, "prlimit", f"--data={1536 << 20}"]) as node:

@@ -16,7 +16,7 @@ from host_tools import fill, findings, isolate_mounts, mounted, wait_finding
 from input_tools import RAW, contains, equal, replace, status_of
 from pair_tools import metric, options, run_apart, start_pair
 from recovery_tools import Operator
-from space_tools import MIB, create_until_refused, peak_memory, put_key, space
+from space_tools import MIB, create_until_refused, peak_grows_less, put_key, space
 from steady import freeze
 
 
@@ -119,10 +119,10 @@ def test_full_memory(place, holdfast):
 def test_etcd_history(place, _):
     node = place.node(extra=etcd_options(*budget(32))).start()
     client = Grpc.of(node)
-    watch, before = client.watch(key=b"hot"), peak_memory(node)
-    for _ in range(300):
-        equal(client.put(b"hot", os.urandom(500_000)), watch.events(1)[0].kv.mod_revision)
-    expect(peak_memory(node) - before < 96 * MIB, f"memory grew from {before} to {peak_memory(node)}")
+    watch = client.watch(key=b"hot")
+    with peak_grows_less(node, 96 * MIB):
+        for _ in range(300):
+            equal(client.put(b"hot", os.urandom(500_000)), watch.events(1)[0].kv.mod_revision)
     with contextlib.suppress(Refusal):
         for number in range(100):
             client.put(b"cold/%d" % number, bytes(500_000))
