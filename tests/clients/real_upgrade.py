@@ -42,7 +42,8 @@ class Clients:
     def __init__(self, site):
         login, vip = f"{USER}:{site.password}", site.rig.vip
         self.environment = {"PATH": os.environ["PATH"], "HOME": str(site.folder), "RS_KEY": login, "RS_ENDPOINT": f"https://{vip}:8092"}
-        self.etcdctl = ["etcdctl", "--endpoints", f"https://{vip}:2379", "--insecure-skip-tls-verify", "--user", login]
+        unverified = ["--insecure-transport=false", "--insecure-skip-tls-verify"]  # etcdctl 3.4 ignores the second without the first
+        self.etcdctl = ["etcdctl", "--endpoints", f"https://{vip}:2379", *unverified, "--user", login]
         self.profiles, self.keys, self.ended = [], [], threading.Event()
 
     def run(self, *words, check=True, cwd=None):
