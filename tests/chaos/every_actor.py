@@ -33,7 +33,7 @@ ACTORS = {
     "health": Row(SERVES, {"health"}, True),
     "checkup": Row(SERVES, {"checkup"}, True),
     "boot": Row(SERVES, {"boot"}, True),
-    "etcd": Row(SERVES, {"etcd"}, True),
+    "etcd": Row(SERVES, {"etcd"}, True),  # with more threads it has children, etcd:2 and so on
     "vip": Row(SERVES, {"vip"}, False),
     "links": Row(SERVES, {"links"}, False),  # its children, peer:NAME, restart with it
     "node": Row(SERVES, set(), False),  # the supervisor crashes only with the process
@@ -50,7 +50,7 @@ def eventually(action, what):
 
 def actor_rows(node):
     rows = eventually(lambda: node.client().call("GET", "system/actors"), "the list of actors")
-    return {row["Name"]: row for row in rows if not row["Name"].startswith("peer:")}
+    return {row["Name"]: row for row in rows if not row["Name"].startswith(("peer:", "etcd:"))}
 
 
 def status_of(client, *request):

@@ -49,7 +49,7 @@ class Cell:
     def run(self):
         self.clients = clients = Clients(self.site)
         listed = {row["Name"] for row in self.site.nodes[0].client().call("GET", "system/actors")}
-        differing = {name for name in listed if not name.startswith("peer:")} ^ ACTORS.keys()
+        differing = {name for name in listed if not name.startswith(("peer:", "etcd:"))} ^ ACTORS.keys()
         expect(not differing, f"the daemon and partial_table.py disagree about the actors {differing}")
         with clients:
             expect(self.wait("setup", self.unprepared, DEADLINE), self.problems)
