@@ -40,16 +40,24 @@ std::vector<std::string> certificate_warnings(const net::public_certificates& be
   return out;
 }
 
-/// The fingerprint of the API CA that has replaced `revoked`. Empty if it takes longer than usual.
-awaitable<std::string> await_next_api_ca(request_context& ctx, system_services& with, std::string revoked) {
+/// Whether this member has a new API CA, and presents nothing that was revoked with the one in `before`.
+bool is_replaced(const net::public_certificates& before, const net::public_certificates& now) {
+  return !now.ca.empty() && now.ca != before.ca && (now.cluster.empty() || now.cluster != before.cluster) &&
+         !net::read_certificate(now.node).signed_by(net::read_certificate(before.ca));
+}
+
+/// The fingerprint of the API CA that has replaced the one in `before`. Empty if it takes longer than usual.
+/// The client unpins the revoked certificates at once, so its next connection must not be shown one of them.
+awaitable<std::string> await_next_api_ca(request_context& ctx, system_services& with,
+                                         net::public_certificates before) {
   runtime::timer pause(ctx.exchange->executor());
-  for (const auto deadline = runtime::clock::now() + std::chrono::seconds(3); runtime::clock::now() < deadline;) {
-    if (const auto ca = with.certificates().ca; !ca.empty() && ca != revoked)
-      co_return net::pem_fingerprint(ca);
+  const auto deadline = runtime::clock::now() + std::chrono::seconds(10);
+  while (!is_replaced(before, with.certificates()) && runtime::clock::now() < deadline) {
     pause.expires_after(std::chrono::milliseconds(20));
     co_await pause.async_wait(boost::asio::use_awaitable);
   }
-  co_return std::string();
+  const auto ca = with.certificates().ca;
+  co_return ca.empty() || ca == before.ca ? std::string() : net::pem_fingerprint(ca);
 }
 
 /// Forwarded to the active node, whose rotation actor answers when all is done.
@@ -74,7 +82,7 @@ awaitable<net::http_response> post_rotate(request_context& ctx, system_services&
     refuse_rotation(ctx, status.trouble, 409);
   std::string next_ca;
   if (!before.ca.empty())
-    next_ca = co_await await_next_api_ca(ctx, with, before.ca);
+    next_ca = co_await await_next_api_ca(ctx, with, before);
   auto out = msg::to_json(status);
   if (!next_ca.empty())
     out.insert(out.size() - 1, ",\"CAFingerprint\":" + json::quoted(next_ca));

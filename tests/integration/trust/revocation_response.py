@@ -1,0 +1,36 @@
+#!/usr/bin/env python3
+"""When a command that replaces the API CA returns, the active member presents no revoked certificate, even on slow disks.
+
+    revocation_response.py DAEMON HOLDFAST LIBRARY
+
+LIBRARY is sync_delay.so.
+"""
+import sys
+
+import _paths  # noqa: F401
+from api_ca import OWN, found
+from ca_tools import accepts, export, ok, site_certificate
+from cluster_harness import STEADY, Cluster
+from cluster_tools import Cli, expect, own_id
+from pair_tools import run_apart
+
+SYNC_MS = 400
+
+
+def test_slow_disks(place, holdfast, library):
+    cli, cluster, delays = Cli(holdfast, place.path / "home"), Cluster(place, 3, extra=STEADY), place.path / "delays"
+    delays.mkdir()
+    for node in cluster.nodes:
+        node.wrapper = ("env", f"LD_PRELOAD={library}", f"SYNC_DELAYS={delays}", "ASAN_OPTIONS=verify_asan_link_order=0")
+    one, two, three = cluster.start().nodes
+    found(cli, one, two, three)
+    ok(cli, one, "system", "certs", "set", *site_certificate(place, "site", "DNS:api.example.test"))
+    (delays / str(one.root.stat().st_dev)).write_text(str(SYNC_MS))
+    for command in (("remove", "--hostile", own_id(three)), ("rotate", "--now", "--tokens", "--yes")):
+        ok(cli, one, "ha", *command)
+        trusted = export(cli, one, command[0])
+        expect(accepts(trusted, one) and accepts(trusted, one, select=OWN), f"a revoked certificate is presented after ha {command[0]}")
+
+
+if __name__ == "__main__":
+    run_apart((test_slow_disks,), *sys.argv[1:4])
