@@ -9,6 +9,7 @@ Memory and disk are judged finely in ten minutes or more, coarsely below.
 import argparse
 import csv
 import json
+import os
 import pathlib
 import re
 import sys
@@ -52,7 +53,8 @@ COARSE = {samplers.MEMORY: Bound(32.0, 0.5), samplers.DESCRIPTORS: Bound(50), sa
           samplers.THREADS: Bound(4), samplers.BACKUPS: Bound(1.5), samplers.METRICS: Bound(9)}
 SINCE_TEN_MINUTES = {samplers.MEMORY: Bound(6.0, 0.2)}
 # What a member may hold at rest beyond one that was just restarted with the same data.
-AT_REST = {samplers.MEMORY: Bound(6.0, 0.5), samplers.DESCRIPTORS: Bound(15), samplers.THREADS: Bound(2)}
+API_WORKERS = 2 * max(os.cpu_count() // 2, 2)  # the threads of work_pool's two priorities start with their first work, and stay
+AT_REST = {samplers.MEMORY: Bound(6.0, 0.5), samplers.DESCRIPTORS: Bound(15), samplers.THREADS: Bound(API_WORKERS)}
 COARSE_AT_REST = AT_REST | {samplers.MEMORY: Bound(24.0, 1.0)}
 
 
