@@ -142,9 +142,10 @@ class Target:
     def half_imported(self, source, *options, through=None, budget=3 * MIB):
         """Yields (process, valve) when some keys have arrived and the rest is held back."""
         valve = Valve(source, budget)
-        with subprocess.Popen([HOLDFAST, "etcd", "import", valve.url, *options], env=self.cli.variables(through or self.node), text=True,
-                              stdout=subprocess.PIPE, stderr=subprocess.PIPE,
-                              preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL)) as process:
+        # A preexec_fn would make Python use fork(), whose handler in gRPC 1.51 can wait for ever while a stream is open.
+        command = ["env", "--default-signal=INT", HOLDFAST, "etcd", "import", valve.url, *options]
+        with subprocess.Popen(command, env=self.cli.variables(through or self.node), text=True, stdout=subprocess.PIPE,
+                              stderr=subprocess.PIPE) as process:
             try:
                 wait_for(lambda: valve.reached.is_set() or process.poll() is not None, 30, "half of the keys")
                 expect(process.poll() is None, process.poll() is not None and process.stderr.read())
