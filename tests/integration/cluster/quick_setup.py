@@ -9,11 +9,11 @@ import hmac
 import json
 import os
 import shutil
-import ssl
 import sys
 import time
 
 import _paths  # noqa: F401
+from ca_tools import certificates_in, fingerprint
 from cluster_harness import STEADY, Cluster, serve
 from cluster_tools import Cli, expect, own_id, peer_ids, select_tests, state_hash
 from harness import Workplace, skip_part, wait_for
@@ -90,7 +90,7 @@ def tokens(cluster, cli):
     refuses(cli, one, ("join-token", "--ttl", "31d"), "30 days")
     for bearer in (token, secret):
         expect(one.client(authorization=f"Bearer {bearer}").request("GET", "/api/v3/profiles")[0] in (401, 403), "it opens the API")
-    own = hashlib.sha256(ssl.PEM_cert_to_DER_cert((one.root / "server.crt").read_text())).hexdigest()
+    own = fingerprint(certificates_in(one.root / "server.crt")[0])
     ticket = {"Id": token.split(".")[1], "Nonce": "n" * 16}
     ticket["Proof"] = hmac.new(b"", f"holdfast-ticket|{ticket['Id']}|{ticket['Nonce']}|{own}".encode(), "sha256").hexdigest()
     for route, body, status in [("redeem", ticket, 403), ("enroll/progress", {"Token": revoked}, 403),
