@@ -239,7 +239,7 @@ def test_one_node(place, operator):
     node = place.node(os.fsdecode(b"caf\xe9")).start()
     name = name_of(node)
     files = certificate(place.path, 5)
-    openssl("x509", "-in", str(files["CERTFILE"]), "-key", str(files["KEYFILE"]), "-days", "-1", "-out", str(place.path / "expired.crt"))
+    openssl("x509", "-in", str(files["CERTFILE"]), "-key", str(files["KEYFILE"]), "-days", "0", "-out", str(place.path / "expired.crt"))
     short_lived = operator.shell(node, f"holdfast system certs set --force {place.path}/expired.crt {files['KEYFILE']}")
     expect(short_lived.returncode == 0, short_lived)
     for actor in ("rotation", "cluster"):  # the second is who tells how the member is
