@@ -4,6 +4,7 @@ usage: vip_pause.py HOLDFASTD
 """
 import contextlib
 import os
+import pathlib
 import re
 import signal
 import sys
@@ -12,6 +13,7 @@ import time
 import _paths  # noqa: F401
 from cluster_tools import expect
 from harness import Workplace, wait_for
+from steady import freeze
 from vip_faults import GATE_TIMING
 from vip_rig import Rig, VipCluster
 
@@ -32,8 +34,11 @@ def pause(cluster, node, order, delay=0.0):
     guard, keeper = node.guard()
     pids = {"daemon": node.process.pid, "guard": guard, "keeper": keeper}
     before, earlier, began = counters(node), len(reported_pauses(node)), time.monotonic()
-    for name in ("keeper", "guard", "daemon"):
+    for name in ("keeper", "guard"):
         os.kill(pids[name], signal.SIGSTOP)
+    freeze(node)
+    # The reported length is the time for which both the daemon and the keeper did not run.
+    wait_for(lambda: "T (stopped)" in pathlib.Path(f"/proc/{keeper}/status").read_text(), 5, "the keeper to stop")
     time.sleep(PAUSE)
     for name in order:
         with contextlib.suppress(ProcessLookupError):  # the keeper replaces a guard that stays stopped
