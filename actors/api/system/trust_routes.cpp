@@ -46,18 +46,17 @@ bool is_replaced(const net::public_certificates& before, const net::public_certi
          !net::read_certificate(now.node).signed_by(net::read_certificate(before.ca));
 }
 
-/// The fingerprint of the API CA that has replaced the one in `before`. Empty if it takes longer than usual.
+/// This member's certificates once those in `before` are replaced, or as they are after 10 s.
 /// The client unpins the revoked certificates at once, so its next connection must not be shown one of them.
-awaitable<std::string> await_next_api_ca(request_context& ctx, system_services& with,
-                                         net::public_certificates before) {
+awaitable<net::public_certificates> await_replacement(request_context& ctx, system_services& with,
+                                                      net::public_certificates before) {
   runtime::timer pause(ctx.exchange->executor());
   const auto deadline = runtime::clock::now() + std::chrono::seconds(10);
   while (!is_replaced(before, with.certificates()) && runtime::clock::now() < deadline) {
     pause.expires_after(std::chrono::milliseconds(20));
     co_await pause.async_wait(boost::asio::use_awaitable);
   }
-  const auto ca = with.certificates().ca;
-  co_return ca.empty() || ca == before.ca ? std::string() : net::pem_fingerprint(ca);
+  co_return with.certificates();
 }
 
 /// Forwarded to the active node, whose rotation actor answers when all is done.
@@ -80,13 +79,18 @@ awaitable<net::http_response> post_rotate(request_context& ctx, system_services&
   const auto status = co_await with.node.rotate(std::move(order));
   if (!status.trouble.empty())
     refuse_rotation(ctx, status.trouble, 409);
-  std::string next_ca;
-  if (!before.ca.empty())
-    next_ca = co_await await_next_api_ca(ctx, with, before);
   auto out = msg::to_json(status);
-  if (!next_ca.empty())
-    out.insert(out.size() - 1, ",\"CAFingerprint\":" + json::quoted(next_ca));
-  if (const auto warnings = certificate_warnings(before); !warnings.empty())
+  auto warnings = certificate_warnings(before);
+  if (!before.ca.empty()) {
+    const auto after = co_await await_replacement(ctx, with, before);
+    if (!after.ca.empty() && after.ca != before.ca)
+      out.insert(out.size() - 1, ",\"CAFingerprint\":" + json::quoted(net::pem_fingerprint(after.ca)));
+    if (!is_replaced(before, after))
+      warnings.emplace_back(
+          "the active member still presents a revoked certificate, and keeps trying to replace it: check "
+          "its disk, and wait for api_certificate_renewed in its log before you export the new file");
+  }
+  if (!warnings.empty())
     out.insert(out.size() - 1, ",\"Warnings\":" + json::encode(warnings));
   co_return json_response(std::move(out));
 }

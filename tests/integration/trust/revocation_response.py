@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """When a command that replaces the API CA returns, the active member presents no revoked certificate, even on slow disks.
+If the member cannot replace its certificate, the command says so.
 
     revocation_response.py DAEMON HOLDFAST LIBRARY
 
@@ -8,13 +9,14 @@ LIBRARY is sync_delay.so.
 import sys
 
 import _paths  # noqa: F401
-from api_ca import OWN, found
+from api_ca import OWN, covers, found
 from ca_tools import accepts, export, ok, site_certificate
 from cluster_harness import STEADY, Cluster
 from cluster_tools import Cli, expect, own_id
 from pair_tools import run_apart
 
 SYNC_MS = 400
+LATE = "still presents a revoked certificate"
 
 
 def test_slow_disks(place, holdfast, library):
@@ -27,10 +29,27 @@ def test_slow_disks(place, holdfast, library):
     ok(cli, one, "system", "certs", "set", *site_certificate(place, "site", "DNS:api.example.test"))
     (delays / str(one.root.stat().st_dev)).write_text(str(SYNC_MS))
     for command in (("remove", "--hostile", own_id(three)), ("rotate", "--now", "--tokens", "--yes")):
-        ok(cli, one, "ha", *command)
+        code, _, err = cli.run(one, "ha", *command)
+        expect(code == 0 and LATE not in err, f"ha {command[0]}: {err}")
         trusted = export(cli, one, command[0])
         expect(accepts(trusted, one) and accepts(trusted, one, select=OWN), f"a revoked certificate is presented after ha {command[0]}")
 
 
+def test_failed_replacement(place, holdfast, _library):
+    cli = Cli(holdfast, place.path / "home")
+    one, two, three = Cluster(place, 3, extra=STEADY).start().nodes
+    found(cli, one, two, three)
+    revoked = export(cli, one, "revoked")
+    covers(revoked, one)
+    obstacle = one.root / "node-ca.crt"  # the renewal begins by unlinking this file
+    obstacle.unlink()
+    obstacle.mkdir()
+    code, _, err = cli.run(one, "ha", "rotate", "--now", "--tokens", "--yes", timeout=60)
+    expect(code == 0 and LATE in err, f"no warning about the revoked certificate: {code}: {err}")
+    expect(accepts(revoked, one, select=OWN), "the warning is false: the certificate was replaced")
+    obstacle.rmdir()
+    covers(export(cli, one, "next"), one)
+
+
 if __name__ == "__main__":
-    run_apart((test_slow_disks,), *sys.argv[1:4])
+    run_apart((test_slow_disks, test_failed_replacement), *sys.argv[1:4])
