@@ -106,7 +106,7 @@ def parse():
 def check_needs(options, peers):
     """Before the first section, because the run for the manual is long and of no use with a gap."""
     if options.manual and not options.quick:
-        missing = [name for name in (*VERSION_COMMANDS, "baseline") if name not in peers] + ["root"] * (os.geteuid() != 0)
+        missing = [name for name in VERSION_COMMANDS if name not in peers] + ["root"] * (os.geteuid() != 0)
         missing += [] if options.etcd_benchmark else ["--etcd-benchmark"]
         if missing:
             sys.exit(f"bench.py: --only manual needs {', '.join(missing)}; see docs/internals/benchmarks.md")

@@ -76,7 +76,7 @@ def query(label: str, name: str) -> Row:
 
 
 def jobs(label: str, name: str) -> Row:
-    return [label, *(Figure("job-cost", f"{size} machines: {name}", "baseline") for size in ("29 KB", "small"))]
+    return [label, *(Figure("job-cost", f"{size} machines: {name}", text=OURS) for size in ("29 KB", "small"))]
 
 
 def storm(label: str, name: str) -> Row:
@@ -168,7 +168,7 @@ TABLES = {
         fleets("Longest pause (ms)", "longest time without a finished job", OURS),
         fleets("Deleting their ISO (ms)", "deleting the ISO that all use", OURS),
         fleets("Until all are updated (s)", "until the last machine's event", OURS)]),
-    "jobs": Table(["Agents' jobs, against the baseline", "With inventory", "Without"], [
+    "jobs": Table(["Agents' jobs", "With inventory", "Without"], [
         jobs("Jobs per second", "jobs"),
         jobs("Log bytes per job", "log per job"),
         jobs("CPU per job (ms)", "CPU per job")]),
