@@ -85,7 +85,7 @@ with_signs_of_life() {
 
 compile() {
   [ -x "$build/tools/holdfastd/holdfastd" ] ||
-    echo "The first build takes 10 to 14 CPU minutes, shared among $(nproc) processor(s). ./tools/test.sh reuses it."
+    echo "The first build takes 10 to 25 CPU minutes, shared among $(nproc) processor(s). ./tools/test.sh reuses it."
   set -- tools/build.sh quick "$build" tools/holdfastd/holdfastd tools/holdfast/holdfast
   if [ -t 1 ]; then "$@"; else "$@" | with_signs_of_life; fi
 }

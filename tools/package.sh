@@ -4,7 +4,7 @@
 #   ./tools/package.sh [--from BUILD] [--revision N] [FOLDER]
 #
 #   FOLDER         where they go; build/packages unless told
-#   --from BUILD   packs the programs of that Meson build instead of compiling, which takes about 25 minutes of CPU
+#   --from BUILD   packs the programs of that Meson build instead of compiling, which takes 25 to 45 minutes of CPU
 #   --revision N   of the packages, behind the version of meson.build; 1 unless told. apt upgrades to a higher one
 #
 # The same commit gives the same bytes: every time in the packages is that of the last commit, or SOURCE_DATE_EPOCH.
