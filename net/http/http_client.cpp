@@ -351,14 +351,20 @@ bool believes_all_of(const http_client_options& before, const http_client_option
   return same_facts && std::ranges::all_of(before.roots, still_there);
 }
 
+/// A server attributes every request on a connection to the node that the handshake named.
+std::string own_node_id(const http_client_options& options) {
+  return options.own ? options.own->cert.info().node_id : std::string();
+}
+
 } // namespace
 
 void http_client::reconfigure(http_client_options options) {
   auto fresh = std::make_shared<const http_client_options>(std::move(options));
   state_->context = make_client_context(*fresh);
   const bool same_peers = believes_all_of(*state_->options, *fresh);
+  const bool same_node = own_node_id(*state_->options) == own_node_id(*fresh);
   state_->options = std::move(fresh);
-  if (same_peers)
+  if (same_peers && same_node)
     return;
   ++state_->generation;
   state_->drop_idle(clock_type::time_point::max());

@@ -169,7 +169,7 @@ public:
   http_client& operator=(const http_client&) = delete;
 
   /// New connections use these from now on; running ones finish. Idle ones are closed, unless whoever is believed by
-  /// the old options is believed by the new ones too.
+  /// the old options is believed by the new ones too, and both present the same node id.
   void reconfigure(http_client_options options);
 
   /// One request, whole answer; everything within `time`. The answer's body may have at most `body_limit`

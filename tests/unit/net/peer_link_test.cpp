@@ -313,6 +313,9 @@ TEST_CASE("TLS-06 a proven connection to a member outlives a new root, but no ch
   options.roots.pop_back(); // one is distrusted
   client.reconfigure(options);
   CHECK(connections() == 3);
+  options.own = credentials_of("b2", "127.0.0.3").own; // removed and enrolled again
+  client.reconfigure(options);
+  CHECK(connections() == 4);
 }
 
 } // namespace holdfast::net::test
