@@ -1,11 +1,12 @@
 """Runs one cell of partial_failures.py and judges it."""
 import concurrent.futures
+import itertools
 import re
 import time
 
 from cluster_tools import expect, quietly
 from partial_clients import TIMEOUT, Clients
-from partial_table import ACTORS, COLUMNS, MEMBERS, ROWS, Offer, offer, role_must_stay
+from partial_table import ACTORS, COLUMNS, MEMBERS, ROWS, VOTE, Offer, offer, role_must_stay
 from timing import DEADLINE
 
 STEADY = 2.0  # s without a failed request, after which a service counts as working
@@ -101,8 +102,12 @@ class Cell:
                 self.problems.append(f"role: it moved although no member could do more: {holders}")
             elif (unheld := self.site.unheld(since)) > LAPSES:
                 self.problems.append(f"role: the virtual IP was dropped for {unheld:.1f} s")
-        elif len(holders) - 1 > len(self.victims) + len(self.site.manager.exits):
+        elif len(holders) - 1 > max(len(self.victims), self.holders_killed()) + len(self.site.manager.exits):
             self.problems.append(f"role: it flapped: {holders}")
+
+    def holders_killed(self):
+        """A member cannot keep the role while its consensus restarts, and the fault kills it again after each election that it wins."""
+        return sum(kills_while_holding(node.log_text(), self.part) for node in self.site.nodes) if VOTE in self.row.takes else 0
 
     def recover(self, faults):
         on_each(lambda fault: fault.lift(), faults)
@@ -169,6 +174,12 @@ class Cell:
         if tolerance and int(tolerance[1]) > self.clients.offer.tolerance:
             return f"status overstates the failure tolerance: {headline(text)}"
         return None
+
+
+def kills_while_holding(log, actor):
+    """Counts the times that a member took the virtual IP and had this actor killed before it released the address."""
+    events = re.findall(rf"event=(vip_taken|vip_released|actor_control verb=kill name={re.escape(actor)})\b", log)
+    return sum(first == "vip_taken" and second.startswith("actor_control") for first, second in itertools.pairwise(events))
 
 
 def headline(text):
