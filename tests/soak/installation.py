@@ -185,7 +185,8 @@ def main(daemon, cli, cache, release="12", firmware="BIOS"):
         guide.run("Load the starter pack", site.servers[0], timeout=STEP_SECONDS)
         say(f"the image has {(site.folder / 'image/initrd.img').stat().st_size >> 20} MiB")
         mirror.requested.clear()
-        params = {"mirror": url, "security-mirror": "", "components": "main", "kernel-args": "console=ttyS0,115200"}
+        # On a busy host, emulated timer interrupts come too late for the kernel's check at boot, and it panics.
+        params = {"mirror": url, "security-mirror": "", "components": "main", "kernel-args": "console=ttyS0,115200 no_timer_check"}
         for name, value in params.items():
             site.servers[0].ask(f"profiles set global param starter/{name} to -", json.dumps(value))
         guest = Guest(site, firmware)
