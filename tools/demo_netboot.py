@@ -56,6 +56,8 @@ def install(guide: Any, server: Any, firmware: str, number: int) -> tuple[str, s
     name, mac, vip = f"web{number}", f"52:54:00:12:34:{number:02x}", guide.site.rig.vip
     say(f"{name} boots with {firmware}")
     guide.run("Add the machine", server, name, mac)
+    # On a busy host, emulated timer interrupts come too late for the kernel's check at boot, and it panics.
+    server.ask(f"machines set Name:{name} param kernel-console to -", '"console=ttyS0,115200 no_timer_check"')
     uuid = server.ask(f"machines show Name:{name}")["Uuid"]
     began = time.monotonic()
     screen = run_guest(guide.site, firmware, mac, PROOF + r"[\da-f-]{36}")
