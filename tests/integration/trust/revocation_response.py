@@ -6,6 +6,7 @@ If the member cannot replace its certificate, the command says so.
 
 LIBRARY is sync_delay.so.
 """
+import json
 import sys
 
 import _paths  # noqa: F401
@@ -13,10 +14,12 @@ from api_ca import OWN, covers, found
 from ca_tools import accepts, export, ok, site_certificate
 from cluster_harness import STEADY, Cluster
 from cluster_tools import Cli, expect, own_id
+from harness import wait_for
 from pair_tools import run_apart
 
 SYNC_MS = 400
 LATE = "still presents a revoked certificate"
+UNFINISHED = "the rotation is still in progress"  # after 15 s, which is about what one takes on these disks
 
 
 def test_slow_disks(place, holdfast, library):
@@ -30,9 +33,10 @@ def test_slow_disks(place, holdfast, library):
     (delays / str(one.root.stat().st_dev)).write_text(str(SYNC_MS))
     for command in (("remove", "--hostile", own_id(three)), ("rotate", "--now", "--tokens", "--yes")):
         code, _, err = cli.run(one, "ha", *command)
-        expect(code == 0 and LATE not in err, f"ha {command[0]}: {err}")
+        expect((code == 0 or UNFINISHED in err) and LATE not in err, f"ha {command[0]}: {err}")
         trusted = export(cli, one, command[0])
         expect(accepts(trusted, one) and accepts(trusted, one, select=OWN), f"a revoked certificate is presented after ha {command[0]}")
+    wait_for(lambda: len(json.loads(ok(cli, one, "system", "ha", "roots"))) == 1, 60, "the earlier roots are dropped")
 
 
 def test_failed_replacement(place, holdfast, _library):
