@@ -15,7 +15,7 @@ cd "$(dirname "$0")/.."
 readonly parts='
 mutants         -   planted faults in raft, wal and the actors, which the tests must catch
 slopes          -   memory, descriptors and disk use must not grow under steady load
-full-size       60  every test at full size on a real disk, with floods, swarms and the Python client
+full-size      120  every test at full size on a real disk, with floods, swarms and the Python client
 upgrades        40  mixed clusters with releases 0.1.0 to 0.4.0
 compatibility   20  one script of commands gives the same results on 0.2.0 to 0.4.0 and this build
 tests-of-0.3.0  10  the integration tests of that release pass with this build
