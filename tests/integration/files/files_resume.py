@@ -115,15 +115,15 @@ def bar_with_copies(program, source, env, held):
     command = subprocess.Popen([program, "files", "upload", str(source), "as", "watched.img"], env=env, stdout=subprocess.DEVNULL,
                                stderr=theirs)
     os.close(theirs)
-    shown, pause_at = b"", 16 * PIECE
+    shown, pause_at = b"", 4 * PIECE
     try:
         while held not in shown:
             if select.select([ours], [], [], 0.005)[0]:
                 shown += os.read(ours, 4096)
             elif read_bytes(command) > pause_at:  # the CLI counts copies every 2 s, and a fast upload would end sooner
                 command.send_signal(signal.SIGSTOP)
-                time.sleep(2)
-                pause_at = read_bytes(command) + 16 * PIECE
+                time.sleep(0.5)  # after 2 s without progress, a member counts again only once it has reported the next bytes
+                pause_at = read_bytes(command) + 4 * PIECE
                 command.send_signal(signal.SIGCONT)
     except OSError as ended:
         raise AssertionError(f"the bar never said {held}: {shown[-300:]}") from ended
