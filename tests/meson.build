@@ -1,5 +1,9 @@
 # Unit tests mirror the rooms: each subdirectory of unit/ is one room's test program.
 python = find_program('python3')
+# Only Debian's own interpreter sees its pytest package.
+pytest = find_program('/usr/bin/python3', 'python3')
+pytest_args = ['-m', 'pytest', '--quiet']
+pytest_programs = ['--holdfastd', holdfastd_exe, '--holdfast', holdfast_exe] # after the file, which tells pytest where conftest.py is
 # A test's timeout only ends a hang, so it leaves room for a busy machine and for the test's own deadline to report first.
 add_test_setup('isolated', exe_wrapper: find_program('isolate.sh'), timeout_multiplier: 6, is_default: true)
 doctest_main = static_library('doctest_main', 'unit/doctest_main.cpp', dependencies: doctest_dep)
