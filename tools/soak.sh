@@ -16,10 +16,11 @@ readonly parts='
 mutants         -   planted faults in raft, wal and the actors, which the tests must catch
 slopes          -   memory, descriptors and disk use must not grow under steady load
 full-size      120  every test at full size on a real disk, with floods, swarms and the Python client
-upgrades        40  mixed clusters with releases 0.1.0 to 0.4.0
+upgrades        50  mixed clusters with releases 0.1.0 to 0.5.0
 compatibility   20  one script of commands gives the same results on 0.2.0 to 0.4.0 and this build
 tests-of-0.3.0  10  the integration tests of that release pass with this build
 tests-of-0.4.0  12  the same for that release
+tests-of-0.5.0  20  the same for that release
 sanitize        35  the integration tests of the daemon under ASan and UBSan
 sanitize-units  15  libraries, decoders and the store under ASan and UBSan
 operating       45  web UI, alerts with Prometheus, and packages under systemd

@@ -2,7 +2,7 @@
 # Builds an earlier release for the mixed-version tests and prints the path of its daemon, FOLDER/holdfastd-RELEASE.
 # From 0.2.0 on it also builds the CLI, FOLDER/holdfast-RELEASE. Later calls reuse the result.
 #
-#   tests/previous/build.sh FOLDER [0.1.0|0.2.0|0.3.0|0.4.0]      (default: 0.1.0)
+#   tests/previous/build.sh FOLDER [0.1.0|0.2.0|0.3.0|0.4.0|0.5.0]      (default: 0.1.0)
 #
 # Exit status 77 where the release's commit is not at hand (a shallow clone, a source archive).
 set -eu
@@ -13,6 +13,7 @@ case $release in # the daemon comes last: its presence marks a complete build
   0.2.0) commit=0a671f55a21daf92eecace25668c2ee33072b72f programs="holdfast holdfastd" ;;
   0.3.0) commit=201f2c051d6cf225c2e056cbb3d66fb0e842f085 programs="holdfast holdfastd" ;;
   0.4.0) commit=849f7241d32ab53222297c23e7374cd1e670d6dd programs="holdfast holdfastd" optimization=g ;;
+  0.5.0) commit=f4cdc3d873528fd388c07da160c6f4e9b6123f10 programs="holdfast holdfastd" optimization=g ;;
   *) echo "build.sh: unknown release $release" >&2; exit 64 ;;
 esac
 here=$(cd "$(dirname "$0")/../.." && pwd)

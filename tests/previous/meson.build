@@ -1,5 +1,5 @@
 foreach release : ['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0']
-  test('data stored by ' + release, python, suite: ['integration'] + (release == '0.4.0' ? [] : ['heavy']), timeout: 150, priority: 1,
+  test('data stored by ' + release, python, suite: ['integration'] + (release == '0.5.0' ? [] : ['heavy']), timeout: 150, priority: 1,
     args: [files('stored_data.py'), holdfastd_exe, holdfast_exe, clock_shift, '--only', release])
 endforeach
 test('stored objects that break newer rules', python, args: [files('newer_rules.py'), holdfastd_exe, holdfast_exe],
@@ -18,6 +18,7 @@ foreach t : [
   ['mixed cluster, upgrade and pair with 0.2.0', 'mixed_releases.py', [holdfast_exe, '0.2.0']],
   ['mixed cluster, upgrade and pair with 0.3.0', 'mixed_releases.py', [holdfast_exe, '0.3.0']],
   ['mixed cluster, upgrade and pair with 0.4.0', 'mixed_releases.py', [holdfast_exe, '0.4.0']],
+  ['mixed cluster, upgrade and pair with 0.5.0', 'mixed_releases.py', [holdfast_exe, '0.5.0']],
   ['a rolling upgrade on an idle machine', '../integration/upgrades/rolling_upgrade.py', [holdfast_exe, '--quiet-machine']],
 ]
   test(t[0], python, args: [files(t[1]), holdfastd_exe, t[2]], suite: ['integration', 'soak', 'upgrades'], timeout: 600,

@@ -26,7 +26,7 @@ from upgrade_tools import Clients, Services
 from version_gate import DAMAGED
 
 NEWEST_FORMAT = 5
-FORMATS = {"0.2.0": 2, "0.3.0": 3, "0.4.0": 4}  # the newest log format of each release
+FORMATS = {"0.2.0": 2, "0.3.0": 3, "0.4.0": 4, "0.5.0": 5}  # the newest log format of each release
 
 
 def release_of(old):
@@ -167,8 +167,12 @@ def etcd_gate(place, old, holdfast):
     expect(older.start(wait=False).wait_end(30) == DAMAGED and f"format {NEWEST_FORMAT}" in older.log_tail(3), older.log_tail(3))
 
 
-def etcd_beside_format_4(place, old, holdfast):
-    """Writes and locks pass in both directions. Long keys wait for the end of the upgrade."""
+def has_long_keys(old):
+    return FORMATS[release_of(old)] >= 5
+
+
+def etcd_in_a_mixed_cluster(place, old, holdfast):
+    """Writes and locks pass in both directions. Beside a release without long keys, those wait for the end of the upgrade."""
     mixed = Mixed(place, old, place.daemon, extra=STEADY_ACTIVE)
     older, newer = mixed.cluster.nodes
     older.daemon = old
@@ -179,7 +183,7 @@ def etcd_beside_format_4(place, old, holdfast):
     expect("key" in gateway(newer, "lock/lock", name=KEY), "no lock through an older active member")
     mixed.give_role(newer)
     expect_etcd_works(older)
-    expect_long_keys(newer, allowed=False)
+    expect_long_keys(newer, allowed=has_long_keys(old))
     mixed.change_program(older, place.daemon)
     finish_upgrade(Cli(holdfast, place.path / "home"), newer)
     expect_long_keys(newer, allowed=True)
@@ -191,7 +195,7 @@ def etcd_in_a_mixed_pair(place, old, _):
     standby.daemon = old
     serve_etcd(active)
     pair_tools.start_pair(active, standby)
-    expect_long_keys(active, allowed=False)
+    expect_long_keys(active, allowed=has_long_keys(old))
     standby.terminate()
     standby.daemon = place.daemon
     standby.start(wait=False)
@@ -276,7 +280,7 @@ def main():
     daemon, holdfast = map(os.path.abspath, sys.argv[1:3])
     release = sys.argv[3]
     tests = [mixed_cluster, rolling, format_gate if FORMATS[release] < 3 else format_3_features, mixed_pair]
-    tests += [etcd_gate, large_objects] if FORMATS[release] < 4 else [grants, etcd_beside_format_4, etcd_in_a_mixed_pair]
+    tests += [etcd_gate, large_objects] if FORMATS[release] < 4 else [grants, etcd_in_a_mixed_cluster, etcd_in_a_mixed_pair]
     pair_tools.run_apart(tests, daemon, last_release(daemon, release), holdfast, chosen=sys.argv[4:])
 
 
