@@ -20,7 +20,7 @@ import threading
 import time
 
 from cluster_tools import quietly
-from harness import Client, Node, need_program, need_root, wait_for
+from harness import BASIC, Client, Node, need_program, need_root, wait_for
 
 CLONE_NEWNET = 0x40000000
 RTMGRP_IPV4_IFADDR = 0x10
@@ -382,7 +382,8 @@ class Writer:
 
     PATIENT = 2.0  # s; the timeout when gaps are not measured, or the host is too slow for the short one
 
-    def __init__(self, rig, path, port=8092, paced=False):
+    def __init__(self, rig, path, port=8092, paced=False, authorization=BASIC):
+        self.authorization = authorization
         self.lanes, self.interval, self.timeout = (2, 0.1, self.PATIENT) if paced else (6, 0.005, 0.08)
         self.path, self.journal = path, Journal(path)
         self.pid = os.fork()
@@ -404,7 +405,7 @@ class Writer:
 
     def lane(self, rig, port, lane):
         time.sleep(self.interval * lane)
-        client, served = Client(rig.vip, port), time.monotonic()
+        client, served = Client(rig.vip, port, authorization=self.authorization), time.monotonic()
         while True:
             began = time.monotonic()
             client.timeout = self.timeout if began - served < 10 else self.PATIENT
@@ -427,6 +428,11 @@ class Writer:
     def acknowledged(self):
         """[seconds, number] of each so far."""
         return self.journal.read()
+
+    def longest_gap(self, since):
+        """The longest time without an acknowledgement, from this moment to the latest one."""
+        edges = [since, *sorted(at for at, _ in self.acknowledged()[-4000:] if at > since)]
+        return max(b - a for a, b in itertools.pairwise(edges))
 
     def pause(self):
         os.kill(self.pid, signal.SIGSTOP)

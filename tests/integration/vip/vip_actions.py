@@ -198,8 +198,7 @@ def trial(cluster, watch, writer, name):
             return holders and node.k not in holders
         wait_for(moved, 20, f"the address to be with another node alone after {name}")
     writer.wait_after(time.monotonic(), 30)
-    edges = [moment, *sorted(at for at, _ in writer.acknowledged()[-4000:] if at > moment)]
-    gap = max(b - a for a, b in zip(edges, edges[1:]))
+    gap = writer.longest_gap(moment)
     undo()
     all_ready(cluster)
     after = cluster.active(40)

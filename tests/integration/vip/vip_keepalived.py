@@ -1,28 +1,32 @@
-"""Debian's keepalived in the same rig as vip_faults.py --measure, for comparison: how long the client reaches no
-listener through the address after a fault, and how long two nodes have it.
+"""Debian's keepalived in the same rig as vip_faults.py --measure, for comparison: how long the same client gets no
+write acknowledged through the address after a fault, and how long two nodes have it. write_responder.py acknowledges them.
 
     vip_keepalived.py [--trials N] [--advert SECONDS] [--json FILE]
     vip_keepalived.py --serve [--advert SECONDS]     trials as the bench asks for them: a fault's name a line, JSON back
 
-A trial begins once the same single node has held the address for a while and the client reaches it; the holder is
-looked up then, right before the fault. A fault is watched for some seconds; what lasts longer counts as so long.
+A trial begins once the node with the highest priority has held the address alone for a while and the client writes to it.
+It ends two seconds after a node has taken the address; what lasts longer counts as so long.
 """
 import argparse
+import collections
 import json
 import os
 import pathlib
 import signal
-import socket
 import statistics
 import subprocess
 import sys
 import tempfile
-import threading
 import time
 
 import _paths  # noqa: F401
 from harness import need_program, wait_for
-from vip_rig import Rig, Watch, serve_trials, sh
+from vip_rig import Rig, Watch, Writer, serve_trials, sh
+
+RESPONDER = pathlib.Path(__file__).resolve().with_name("write_responder.py")
+HELD, SETTLE = 0.5, 1.0  # s before a trial; together as long as in vip_faults.py
+OBSERVED = 2.0  # s after the takeover
+GOLDEN_RATIO = (5 ** 0.5 - 1) / 2  # the fractional parts of its multiples are spread evenly, however few there are
 
 
 def config(rig, k, advert):
@@ -38,15 +42,13 @@ vrrp_instance V {{ state BACKUP
 
 
 class Node:
-    def __init__(self, rig, k, folder, advert):
+    def __init__(self, rig, k, folder, advert, tls_files):
         self.rig, self.k = rig, k
         self.conf = pathlib.Path(folder) / f"k{k}.conf"
         self.conf.write_text(config(rig, k, advert))
         # Prints keepalived's warnings, and fails on a setting that it would ignore.
         subprocess.run(["ip", "netns", "exec", rig.ns(k), "keepalived", "--config-test", "-f", self.conf], stdout=sys.stderr, check=True)
-        self.listener = subprocess.Popen(
-            ["ip", "netns", "exec", rig.ns(k), sys.executable, "-c",
-             "import socket\ns=socket.create_server(('0.0.0.0', 8092))\nwhile True: s.accept()[0].close()"])
+        self.responder = subprocess.Popen(["ip", "netns", "exec", rig.ns(k), sys.executable, RESPONDER, *tls_files])
         self.process = None
         self.start()
 
@@ -74,6 +76,11 @@ class Node:
             except ProcessLookupError:
                 pass
 
+    def kill(self):
+        """A VRRP process that outlives its parent for a moment would hand the address over in order."""
+        self.signal(signal.SIGSTOP)
+        self.signal(signal.SIGKILL)
+
     def restart(self):
         """From whatever state the fault left it in; the address it may have left behind goes, too."""
         self.signal(signal.SIGCONT)
@@ -87,29 +94,20 @@ class Node:
         self.start()
 
 
-class Prober(threading.Thread):
-    """Connects to the address every 5 ms."""
-
-    def __init__(self, rig):
-        super().__init__(daemon=True)
-        self.rig, self.times, self.wanted = rig, [], threading.Event()
-
-    def run(self):
-        while self.wanted.wait():
-            began = time.monotonic()
-            try:
-                socket.create_connection((self.rig.vip, 8092), timeout=0.06).close()
-                self.times.append(time.monotonic())
-            except OSError:
-                pass
-            time.sleep(max(0.0, 0.005 - (time.monotonic() - began)))
+def create_certificate(folder):
+    """Returns the paths of the certificate and its key."""
+    need_program("openssl")
+    certificate, key = folder / "responder.crt", folder / "responder.key"
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=responder",
+                    "-out", certificate, "-keyout", key], capture_output=True, check=True)
+    return certificate, key
 
 
 def faults(rig):
     """What is done, and what undoes it."""
     link = lambda node, state: sh(f"ip -n {rig.ns(node.k)} link set c0 {state}")
     return {
-        "SIGKILL": (lambda n: n.signal(signal.SIGKILL), Node.restart),
+        "SIGKILL": (Node.kill, Node.restart),
         "SIGSTOP": (lambda n: n.signal(signal.SIGSTOP), lambda n: n.signal(signal.SIGCONT)),
         "SIGTERM": (lambda n: os.kill(n.process.pid, signal.SIGTERM), Node.restart),
         "silent cut": (lambda n: rig.cut(n.k), lambda n: rig.cut(n.k, on=False)),
@@ -122,45 +120,55 @@ def faults(rig):
 class Trials:
     def __init__(self, rig, folder, advert):
         self.rig, self.advert = rig, advert
-        self.settle = 1.0 + 4 * advert  # longer than a backup waits for the master's adverts
-        self.window = 2.0 + 5 * advert
-        self.nodes = [Node(rig, k, folder, advert) for k in range(1, rig.count + 1)]
-        self.watch = Watch(rig, pathlib.Path(folder) / "holders.jsonl")
-        self.prober = Prober(rig)
-        self.prober.start()
+        tls_files = create_certificate(folder)
+        self.nodes = [Node(rig, k, folder, advert, tls_files) for k in range(1, rig.count + 1)]
+        self.master = self.nodes[-1]  # it has the highest priority, and takes the address back after each fault
+        self.watch = Watch(rig, folder / "holders.jsonl")
+        self.writer = Writer(rig, folder / "writes.jsonl")
+        self.writer.pause()
         self.faults = faults(rig)
+        self.counts = collections.Counter()
 
-    def settled(self):
-        """The node that has held the address alone for long enough, while the client reaches it."""
-        changes, now = self.watch.changes(), time.monotonic()
-        if not changes or len(changes[-1][1]) != 1 or now - changes[-1][0] < self.settle:
-            return None
-        if not self.prober.times or now - self.prober.times[-1] > 0.1:
-            return None
-        return self.nodes[changes[-1][1][0] - 1]
+    def settled(self, since):
+        changes = self.watch.changes()
+        return changes and changes[-1][1] == [self.master.k] and time.monotonic() - max(since, changes[-1][0]) >= HELD
+
+    def taken_over(self, since):
+        """After its address was deleted, the master may be the one that takes it."""
+        return any(at > since and holders for at, holders in self.watch.changes())
 
     def run(self, name):
         do, undo = self.faults[name]
-        self.prober.times.clear()
-        self.prober.wanted.set()
+        began = time.monotonic()
+        self.writer.resume()
         try:
-            node = wait_for(self.settled, 60, f"one settled holder before {name}")
+            wait_for(lambda: self.settled(began), 60, f"one settled holder before {name}", step=0.01)
+            # After two masters have met, the remaining one may send no ARP announcement.
+            sh(f"ip -n {self.rig.client} neigh flush all")
+            time.sleep(SETTLE)
+            self.writer.wait_after(time.monotonic(), 20)
+            # The takeover comes a fixed time after the last advert, so the faults must be spread over the advert interval.
+            an_advert_at, phase = self.watch.changes()[-1][0], 0.5 + self.counts[name] * GOLDEN_RATIO
+            time.sleep((an_advert_at + phase * self.advert - time.monotonic()) % self.advert)
+            self.counts[name] += 1
             moment = time.monotonic()
-            do(node)
-            time.sleep(max(0.0, moment + self.window - time.monotonic()))
-            ended = time.monotonic()
-            overlap, _ = self.watch.overlap(since=moment, until=ended)
-            edges = [moment, *(at for at in list(self.prober.times) if moment < at < ended), ended]
-            undo(node)
+            do(self.master)
+            wait_for(lambda: self.taken_over(moment), 20, f"a takeover after {name}", step=0.01)
+            time.sleep(OBSERVED)
+            overlap, _ = self.watch.overlap(since=moment)
+            self.writer.wait_after(time.monotonic(), 30)
+            gap = self.writer.longest_gap(moment)
+            undo(self.master)
         finally:
-            self.prober.wanted.clear()
-        return {"gap_ms": 1000 * max(b - a for a, b in zip(edges, edges[1:])), "two_holders_ms": 1000 * overlap}
+            self.writer.pause()
+        return {"gap_ms": 1000 * gap, "two_holders_ms": 1000 * overlap}
 
     def stop(self):
+        self.writer.stop()
         self.watch.stop()
         for node in self.nodes:
             node.signal(signal.SIGKILL)
-            node.listener.kill()
+            node.responder.kill()
 
 
 def main():
@@ -173,7 +181,7 @@ def main():
     need_program("keepalived")
     rows = {}
     with Rig(3) as rig, tempfile.TemporaryDirectory() as folder:
-        trials = Trials(rig, folder, args.advert)
+        trials = Trials(rig, pathlib.Path(folder), args.advert)
         try:
             if args.serve:
                 serve_trials(trials.run)
@@ -185,7 +193,7 @@ def main():
                               "two_holders_ms_worst": max(overlaps)}
                 print(f"keepalived, adverts {args.advert} s, {name:16} median {statistics.median(gaps):6.0f} ms  "
                       f"worst {max(gaps):6.0f} ms  two holders at worst {max(overlaps):6.0f} ms "
-                      f"(watched for {trials.window:.1f} s)", flush=True)
+                      f"(watched for {OBSERVED:.1f} s)", flush=True)
         finally:
             trials.stop()
     if args.json:
