@@ -5,30 +5,46 @@
 #
 # Three nodes on loopback addresses become one cluster; something is written; the active node is killed with -9;
 # the next write succeeds on another node, and the time that took is shown; the dead node comes back, and the
-# files of all three are equal byte for byte. No root is needed (but for installing packages). Everything lives
-# in a temporary folder and is gone afterwards; --keep leaves the nodes running and says how to talk to them.
+# files of all three are equal byte for byte. Then an actor is killed, and its supervisor restarts it.
+# No root is needed (but for installing packages). Everything lives in a temporary folder and is gone afterwards.
+# --keep leaves the nodes running, and prints commands to use them and to stop them.
 # --vip (root): three nodes and a client in network namespaces; the client writes through the virtual IP meanwhile.
 # --netboot (root): BIOS and UEFI guests in QEMU boot Debian's installer, before and after the active host loses power.
 # --from runs the programs of a tarball that tools/package.sh has made, so it needs no compiler.
 # HOLDFAST_DEMO_BUILD names a build directory that is there already: nothing is installed or built then.
 set -euo pipefail
 caller=$PWD
+case $0 in */*) script=$0 ;; *) script=./$0 ;; esac # as the caller can run it again
 cd "$(dirname "$0")/.."
 unset "${!RS_@}" # the caller's settings for a real cluster must not reach the demo's nodes
 
 keep=no
 variant=
 tarball=
+tarball_argument=
 addresses=(127.0.0.11 127.0.0.12 127.0.0.13)
 virtual=127.0.0.10 # a placeholder for the load balancer of a real cluster
 build=${HOLDFAST_DEMO_BUILD:-$PWD/build/test} # a build that is there already may be named
 work=
+key=
 pids=()
 
 say() { printf '\n\033[1m%s\033[0m\n' "$*"; }
-cli() { RS_ENDPOINT="https://$1:8092" HOME="$work" "$bin" "${@:2}"; }
+# With its own HOME, the CLI neither reads the caller's .drpclirc nor pins certificates there.
+cli() { RS_ENDPOINT="https://$1:8092" RS_KEY=$key HOME=$work "$bin" "${@:2}"; }
+
+# Prints its arguments as a command line, quoted where a shell needs it.
+quoted() {
+  local word words=() apostrophe="'\\''"
+  for word in "$@"; do
+    [[ $word =~ ^[[:alnum:]_./:,+@%-]+$ ]] || word="'${word//\'/"$apostrophe"}'"
+    words+=("$word")
+  done
+  printf '%s\n' "${words[*]}"
+}
+
 exec 3>&1 # commands are shown also when their output goes elsewhere
-show() { printf '$ holdfast %s\n' "${*:2}" >&3; cli "$@"; }
+show() { printf '$ holdfast %s\n' "$(quoted "${@:2}")" >&3; cli "$@"; }
 url() { printf 'https://%s:8092' "${addresses[$1]}"; }
 
 refuse() { echo "demo.sh: $1" >&2; exit 2; }
@@ -41,6 +57,7 @@ arguments() {
       --from)
         shift
         [ -n "${1:-}" ] || refuse "--from needs the path of a tarball; ./tools/package.sh makes one"
+        tarball_argument=$1
         case $1 in /*) tarball=$1 ;; *) tarball=$caller/$1 ;; esac ;;
       -h | --help) sed -n '2,/^set /s/^# \{0,1\}//p' tools/demo.sh; exit 0 ;;
       *) refuse "unknown argument '$1' (see --help)" ;;
@@ -58,7 +75,7 @@ unpack() {
     refuse "$tarball cannot be unpacked; it must be a complete holdfast-VERSION.tar.gz"
   bin=$work/programs/bin/holdfast
   daemon=$work/programs/bin/holdfastd
-  [ -f "$bin" ] && [ -f "$daemon" ] || refuse "$tarball lacks bin/holdfastd or bin/holdfast; use the tarball of ./tools/package.sh"
+  [[ -f $bin && -f $daemon ]] || refuse "$tarball lacks bin/holdfastd or bin/holdfast; use the tarball of ./tools/package.sh"
   "$daemon" --version || refuse "the programs do not run here; use a tarball for this system, and a TMPDIR without noexec"
   if [ -n "$variant" ]; then
     ./tools/deps.sh "run-$variant"
@@ -98,6 +115,7 @@ build_it() {
     compile
     [ -e build/demo ] || ln -sfn test build/demo # scripts may look for the demo's programs there
   fi
+  case $build in /*) ;; *) build=$PWD/$build ;; esac
   bin=$build/tools/holdfast/holdfast
   daemon=$build/tools/holdfastd/holdfastd
 }
@@ -108,8 +126,14 @@ stop_all() {
   if [ -n "$work" ]; then rm -rf "$work"; fi
 }
 
+create_password() {
+  head -c 18 /dev/urandom | base64 >"$work/password"
+  key=rocketskates:$(cat "$work/password")
+}
+
 start() { # number of the node
-  "$daemon" --base-root "$work/n$1" --static-ip "${addresses[$1]}" --drp-id "server-$1" >>"$work/n$1.log" 2>&1 3>&- &
+  "$daemon" --base-root "$work/n$1" --static-ip "${addresses[$1]}" --drp-id "server-$1" --admin-password-file "$work/password" \
+    >>"$work/n$1.log" 2>&1 3>&- &
   pids[$1]=$!
 }
 
@@ -155,7 +179,7 @@ active() { # number of the active node, as a living one tells it
 }
 
 write_on() { # node, name: one try
-  curl -sk --noproxy '*' --max-time 2 -o /dev/null -f -u rocketskates:r0cketsk8ts -H 'Content-Type: application/json' \
+  curl -sk --noproxy '*' --max-time 2 -o /dev/null -f -u "$key" -H 'Content-Type: application/json' \
     -d "{\"Name\":\"$2\"}" "https://${addresses[$1]}:8092/api/v3/profiles"
 }
 
@@ -203,35 +227,92 @@ come_back() {
   show "${addresses[0]}" ha verify -F summary
 }
 
-farewell() {
-  cat <<TXT
+kill_actor() {
+  local n address restarted='actor.api.Restarts > 0 && (actor.api.State == "idle" || actor.api.State == "working")'
+  n=$(active)
+  address=${addresses[$n]}
+  say "Each daemon consists of actors. One is killed on the active node ($address), and its supervisor restarts it"
+  show "$address" actors kill api --on "server-$n" --why demo -F summary
+  show "$address" console --for 15s --until "node.Name != \"server-$n\" || $restarted" ||
+    { echo "the actor api was not restarted" >&2; exit 1; }
+  show "$address" actors -F table -J Name,State,Restarts
+  say "The same process accepts writes again"
+  kill -0 "${pids[$n]}"
+  show "$address" profiles create after-the-restart -F table -J Name
+}
 
-Try next (holdfast is $bin):
-  export RS_ENDPOINT=https://${addresses[$(active)]}:8092
-  holdfast status                            holdfast console
-  holdfast journal                           holdfast trace probe
-  holdfast ha transfer                       holdfast machines create m1
+write_cli_script() {
+  local endpoint
+  endpoint=$(url "$(active)")
+  cat >"$work/cli.sh" <<TXT
+# Runs the CLI against the demo's cluster, whatever settings the caller has for another one.
+holdfast() (
+  unset RS_KEY \$(env | sed -n 's/^\(RS_[A-Z0-9_]*\)=.*/\1/p')
+  RS_ENDPOINT=$endpoint RS_KEY=$(quoted "$key") HOME=$(quoted "$work") $(quoted "$bin") "\$@"
+)
 TXT
-  if [ "$keep" = yes ]; then
-    trap - EXIT
-    echo "The nodes run on as processes ${pids[*]}; their files are in $work. Stop them with: kill ${pids[*]}"
+}
+
+write_stop_script() {
+  cat >"$work/stop.sh" <<TXT
+# Stops the demo's nodes and deletes their files.
+work=$(quoted "$work")
+is_node() { grep -qsaF "\$work/" "/proc/\$1/cmdline"; } # the ID of a node that has exited may belong to another process
+for pid in ${pids[*]}; do if is_node "\$pid"; then kill "\$pid"; fi; done
+for pid in ${pids[*]}; do while is_node "\$pid"; do sleep 0.1; done; done
+rm -rf "\$work"
+TXT
+}
+
+leave_running() {
+  write_cli_script
+  write_stop_script
+  trap - EXIT
+  say "The nodes are still running, as processes ${pids[*]}"
+  cat <<TXT
+Try these commands. The first defines holdfast as a shell function that connects to this cluster.
+  . $(quoted "$work/cli.sh")
+  holdfast status
+  holdfast console actors
+  holdfast journal
+  holdfast trace probe
+  holdfast machines create m1
+  holdfast ha transfer
+To stop the nodes and delete their files:
+  sh $(quoted "$work/stop.sh") && unset -f holdfast
+TXT
+}
+
+finish() {
+  local again
+  stop_all
+  trap - EXIT
+  again=$(quoted "$script" ${tarball:+--from "$tarball_argument"} --keep)
+  if [ -n "$tarball" ]; then
+    again="${TMPDIR:+TMPDIR=$(quoted "$TMPDIR") }$again" # the default folder may be mounted noexec
+  else
+    again="${HOLDFAST_DEMO_BUILD:+HOLDFAST_DEMO_BUILD=$(quoted "$HOLDFAST_DEMO_BUILD") }$again"
   fi
+  say "The nodes are stopped, and their files are deleted"
+  printf 'To try holdfast yourself, run the demo again and keep its cluster:\n  %s\n' "$again"
 }
 
 main() {
   arguments "$@"
   [ -z "$variant" ] || [ -n "$tarball" ] || exec python3 "tools/demo_$variant.py"
   trap stop_all EXIT
-  work=$(mktemp -d "${TMPDIR:-/tmp}/holdfast-demo.XXXXXX")
+  work=$(cd "$caller" && realpath "$(mktemp -d "${TMPDIR:-/tmp}/holdfast-demo.XXXXXX")")
   if [ -n "$tarball" ]; then unpack; else build_it; fi
   if [ -n "$variant" ]; then
     python3 "tools/demo_$variant.py" "$daemon" "$bin"
     return
   fi
+  create_password
   form
   kill_active
   come_back
-  farewell
+  kill_actor
+  if [ "$keep" = yes ]; then leave_running; else finish; fi
 }
 
 main "$@"

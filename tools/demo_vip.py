@@ -6,8 +6,10 @@ keeps writing through the address while the active node is killed; prints the ga
 
 HOLDFAST_DEMO_BUILD names a build directory that is there already: nothing is installed or built then.
 """
+import base64
 import os
 import pathlib
+import secrets
 import signal
 import subprocess
 import sys
@@ -16,11 +18,11 @@ import time
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 sys.path.insert(0, str(ROOT / "tests" / "harness"))
 import _paths  # noqa: E402, F401
-from harness import Workplace, wait_for  # noqa: E402
+from harness import USER, Workplace, wait_for  # noqa: E402
 from vip_rig import Rig, VipCluster, Watch, Writer  # noqa: E402
 
 
-def say(text):
+def say(text: str) -> None:
     print(f"\n\033[1m{text}\033[0m", flush=True)
 
 
@@ -28,11 +30,22 @@ def show(cli: str, work: pathlib.Path, address: str, words: str, given: str = ""
     """Prints a command, runs it with `given` as its input, and returns its output."""
     endpoint = f"https://{address}:8092"
     print(f"$ holdfast -E {endpoint} {words}", flush=True)
-    env = {**os.environ, "RS_TOKEN_CACHE": str(work / "tokens")}
+    env = {**os.environ, "HOME": str(work)}  # the caller's .drpclirc would override RS_KEY
     done = subprocess.run([cli, "-E", endpoint, *words.split()], env=env, input=given, stdout=subprocess.PIPE, text=True, check=False)
     if done.returncode:
         sys.exit(f"demo_vip.py: holdfast {words} exited with {done.returncode}")
     return done.stdout
+
+
+def create_cluster(rig: Rig, workplace: Workplace) -> VipCluster:
+    """The nodes get a random password, which the CLI reads from RS_KEY."""
+    password, file = secrets.token_hex(12), workplace.path / "password"
+    file.write_text(password + "\n")
+    os.environ["RS_KEY"] = f"{USER}:{password}"
+    cluster = VipCluster(rig, workplace, ["--admin-password-file", str(file)])
+    for node in cluster.nodes:
+        node.authorization = "Basic " + base64.b64encode(os.environ["RS_KEY"].encode()).decode()
+    return cluster
 
 
 def form(cluster: VipCluster, cli: str) -> None:
@@ -48,7 +61,7 @@ def form(cluster: VipCluster, cli: str) -> None:
     cluster.ids = {node.state_file()["ConsensusID"]: node for node in cluster.nodes}
 
 
-def build():
+def build() -> tuple[str, str]:
     given = os.environ.get("HOLDFAST_DEMO_BUILD")
     folder = pathlib.Path(given) if given else ROOT / "build" / "test"
     daemon, cli = folder / "tools/holdfastd/holdfastd", folder / "tools/holdfast/holdfast"
@@ -63,17 +76,17 @@ def build():
     return str(daemon), str(cli)
 
 
-def main(daemon, cli):
+def main(daemon: str, cli: str) -> None:
     cli = os.path.abspath(cli)
     with Rig(3) as rig, Workplace(os.path.abspath(daemon)) as workplace:
         say(f"Three nodes on a bridge, a client beside them, {rig.cidr} as their virtual address")
-        cluster = VipCluster(rig, workplace)
+        cluster = create_cluster(rig, workplace)
         form(cluster, cli)
         active = cluster.active()
         print(f"node {active.k} ({active.address}) is active and holds {rig.vip}")
         print(show(cli, workplace.path, rig.vip, "vip status -F summary"), end="")
         watch = Watch(rig, workplace.path / "holders.jsonl")
-        writer = Writer(rig, workplace.path / "writes.jsonl")
+        writer = Writer(rig, workplace.path / "writes.jsonl", authorization=active.authorization)
         try:
             for number, name, done in ((signal.SIGKILL, "kill -9", "killed"), (signal.SIGTERM, "kill", "ended")):
                 active = cluster.active()
@@ -83,8 +96,7 @@ def main(daemon, cli):
                 active.signal(number)
                 writer.wait_after(moment + 0.002, 20)
                 time.sleep(1)
-                times = [moment] + sorted(at for at, _ in writer.acknowledged() if at > moment)
-                gap = max(b - a for a, b in zip(times, times[1:]))
+                gap = writer.longest_gap(moment)
                 active.process.wait(20)
                 print(f"node {active.k} {done}; the client's next acknowledged write came after "
                       f"\033[1m{gap * 1000:.0f} ms\033[0m, on node {rig.holders()[0]}")
@@ -95,7 +107,7 @@ def main(daemon, cli):
         finally:
             writer.stop()
             watch.stop()
-        say("Done; the namespaces are gone")
+    say("Done; the namespaces are gone")
 
 
 if __name__ == "__main__":
