@@ -433,6 +433,12 @@ awaitable<void> api_instance::watch_password() {
           .with("user", default_user)
           .with("advice", "the default password is public: change it with users password")
           .warn();
+    auto try_header = [header = parts_.password_header, hash = read_password_hash(*read.view, default_user)] {
+      return !header.empty() && password_matches(header, hash);
+    };
+    const bool header_logs_in = co_await auth_.run_blocking(std::move(try_header));
+    msg::log_line("admin_password_is_comment")
+        .track(header_logs_in ? "the password of rocketskates is the comment in line 1 of --admin-password-file" : "");
   }
   if (changes == password_changes_)
     co_await rest(24h);

@@ -46,6 +46,8 @@ struct instance_parts {
   std::shared_ptr<runtime::task_scope> tasks{}; ///< set by the actor
   /// Password of the default user, when this node fills an empty store. Without one that user is not made.
   std::optional<std::string> first_password{default_password};
+  /// A comment or header in the file of that password, which an earlier release may have made the password.
+  std::string password_header{};
   /// How often the active node looks for old jobs to delete.
   std::chrono::milliseconds purge_look{std::chrono::seconds(15)};
   crash_reports crashes{};

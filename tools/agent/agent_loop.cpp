@@ -2,6 +2,7 @@
 
 #include "tools/agent/host.hpp"
 #include "tools/agent/job_runner.hpp"
+#include "util/comment_lines.hpp"
 #include "util/http_status.hpp"
 #include "util/unique_fd.hpp"
 
@@ -282,9 +283,12 @@ void check_boot_env(api_client& client, const std::string& name) {
 
 std::string read_token(const std::string& file) {
   auto text = read_line(file);
+  text =
+      util::without_comment_lines(text.erase(0, text.find_first_not_of("\xEF\xBB\xBF"))); // a byte order mark
+  text.erase(text.find_last_not_of(" \t\r\n") + 1);
   if (const auto printed = json::parse(text); printed && printed->IsObject())
     text = json::string_at(*printed, "Token");
-  text.erase(0, text.find_first_not_of("\xEF\xBB\xBF \t\r\n")); // a byte order mark or white space
+  text.erase(0, text.find_first_not_of(" \t\r\n"));
   if (text.empty())
     throw std::runtime_error("--token-file " + file + " is missing or has no token: write the output of " +
                              "`holdfast machines token NAME ttl 3y` there");

@@ -33,6 +33,7 @@ struct prepared {
   cluster::host_facts host;
   net::pem_pair certificate;
   std::optional<std::string> first_password; ///< of the first user; none: its file cannot be read any more
+  std::string password_header;               ///< util::header_line() of that file
   std::optional<net::public_key> issuer;     ///< of entitlements, see actors/cluster/entitlement.hpp
   api::crash_reports crashes;                ///< of earlier runs
   std::string node_id;                       ///< --drp-id, else as in nodefiles/node_id.hpp

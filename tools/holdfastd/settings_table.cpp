@@ -336,7 +336,7 @@ constexpr auto rows = std::to_array<option_row>({
     {"--ui-origin", "", "RS_UI_ORIGIN", kind::text, "URL", "", "Node",
      "origin of an external portal that may call the API with a token (CORS)", take_origin},
     {"--admin-password-file", "", "RS_ADMIN_PASSWORD_FILE", kind::text, "FILE", "", "Node",
-     "file whose first line is the initial password of the user rocketskates, instead of the default "
+     "file with the initial password of the user rocketskates, instead of the default "
      "password",
      take_path<&settings::admin_password_file>},
     {"--remote-default-password", "", "RS_REMOTE_DEFAULT_PASSWORD", kind::flag, "", "true", "Node",

@@ -41,7 +41,7 @@ bool is_journal_event(std::string_view action) {
       "cluster_token_changed", "drain", "fatal", "files_not_served", "files_served_again", "finding_",
       "host_paused", "join_token_", "member_gone", "member_votes", "newcomer_down", "previous_",
       "recovery_key_set", "renumbered", "renumbering_undone", "repair", "repair_ordered", "restart_asked", "role",
-      "role_moved", "standby_", "started", "stopped", "switchover_failed", "trust_root_", "upgrade_finished",
+      "role_moved", "shared_secret_was_comment", "standby_", "started", "stopped", "switchover_failed", "trust_root_", "upgrade_finished",
       "vip_"};
   return std::ranges::any_of(names, [action](std::string_view name) {
     return name.ends_with('_') ? action.starts_with(name) : action == name;

@@ -27,6 +27,17 @@ std::string one_line(const msg::cluster_answer& refusal) {
   return fmt::format("{}", fmt::join(refusal.messages, "; "));
 }
 
+void report_header_as_secret(const std::string& file) {
+  msg::log_line("shared_secret_was_comment")
+      .with("file", file)
+      .journal(
+          fmt::format("An earlier release took the comment in line 1 of {} for the shared secret, so any "
+                      "host could join. Check the members with holdfast ha peers, and check that "
+                      "all hosts have the same secret below the comment.",
+                      file))
+      .warn();
+}
+
 } // namespace
 
 bool peer_admission::is_active() const {
@@ -46,6 +57,9 @@ awaitable<peer_admission::secret_state> peer_admission::read_secret_state(msg::c
   const std::string prefix(msg::cluster_prefix);
   const auto key = "secret/" + id;
   const auto record = msg::json_object().text("Tokens", net::sha256_hex("holdfast-form|" + grantor)).take();
+  if (const auto header = view->get(prefix, "secret/" + exchange_.header_id(global->cluster_id));
+      header && header->json == record && !std::exchange(reported_header_, true))
+    report_header_as_secret(config_.formation.secret_file);
   if (const auto stored = view->get(prefix, key))
     co_return stored->json == record ? secret_state::valid : secret_state::revoked;
   if (!is_active())

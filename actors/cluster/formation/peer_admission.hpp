@@ -35,6 +35,7 @@ private:
   join_tokens& tokens_;
   member_commands& removes_;
   bool admitting_ = false;
+  bool reported_header_ = false;
   msg::join_token_info token_; ///< shared by all hosts, so that those that keep retrying cause no writes
 };
 

@@ -6,6 +6,8 @@
 #include "crypto/random.hpp"
 #include "nodefiles/ha_options.hpp"
 #include "util/json_fields.hpp"
+#include "util/log_line.hpp"
+#include "util/secret_line.hpp"
 #include "util/text_input.hpp"
 #include "util/values.hpp"
 
@@ -30,22 +32,35 @@ std::string reply_proof(const std::string& secret, const msg::query_peer& call, 
   return net::hmac_sha256_hex(secret, fmt::format("holdfast-form-reply|{}|{}", call.proof, status));
 }
 
+std::string id_of_secret(const std::string& secret, const std::string& cluster_id) {
+  return secret.empty() ? "" : net::hmac_sha256_hex(secret, "holdfast-form-id|" + cluster_id);
+}
+
 } // namespace
 
 awaitable<std::string> peer_exchange::load_secret() {
   if (config_.formation.secret_file.empty())
     co_return std::string();
-  const auto read = std::make_shared<std::string>();
-  auto work = [read, path = config_.formation.secret_file]() -> io_error {
+  const auto read = std::make_shared<util::secret_line>();
+  const auto header = std::make_shared<std::string>();
+  auto work = [read, header, path = config_.formation.secret_file]() -> io_error {
     try {
-      *read = util::trim(util::decode_secret(util::read_file(path, max_secret_file_bytes), path));
+      const auto bytes = util::read_file(path, max_secret_file_bytes);
+      *header = util::header_line(bytes, path);
+      *read = util::find_secret(bytes, path);
     } catch (const util::input_error& error) {
       return error.what();
     }
-    return read->size() < min_shared_secret_bytes ? "the first line of " + path + " is too short" : "";
+    if (util::trim(read->text).size() >= min_shared_secret_bytes)
+      return {};
+    return read->number == 1 ? "the first line of " + path + " is too short"
+                             : fmt::format("line {} of {} is too short", read->number, path);
   };
   const auto error = co_await files_.run(std::move(work));
-  secret_ = error.empty() ? *read : std::string();
+  secret_ = error.empty() ? util::trim(read->text) : "";
+  header_ = util::trim(*header);
+  if (std::exchange(warning_, read->warning) != read->warning && !warning_.empty())
+    msg::log_line("settings").with("warning", warning_).warn();
   if (error.empty())
     co_return error;
   co_return fmt::format("The shared secret cannot be used ({}): write at least {} random characters to that "
@@ -92,7 +107,11 @@ msg::peer_reply peer_exchange::reply_to(const msg::query_peer& call, const msg::
 }
 
 std::string peer_exchange::secret_id(const std::string& cluster_id) const {
-  return secret_.empty() ? "" : net::hmac_sha256_hex(secret_, "holdfast-form-id|" + cluster_id);
+  return id_of_secret(secret_, cluster_id);
+}
+
+std::string peer_exchange::header_id(const std::string& cluster_id) const {
+  return id_of_secret(header_, cluster_id);
 }
 
 } // namespace holdfast::cluster

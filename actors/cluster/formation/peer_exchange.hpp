@@ -22,9 +22,13 @@ public:
   [[nodiscard]] msg::peer_reply reply_to(const msg::query_peer& call, const msg::peer_status& status) const;
   /// Names the secret within one cluster. Empty without a secret.
   [[nodiscard]] std::string secret_id(const std::string& cluster_id) const;
+  /// The same for a comment in the first line of the secret's file.
+  [[nodiscard]] std::string header_id(const std::string& cluster_id) const;
 
 private:
   std::string secret_; ///< empty: nobody is authenticated
+  std::string header_;
+  std::string warning_; ///< the last one that was logged
 };
 
 } // namespace holdfast::cluster

@@ -237,6 +237,9 @@ private:
         add("cluster-not-formed", severity::error, "is not in its cluster yet", reason);
       else if (event == "shared_secret_unusable")
         add("shared-secret-unusable", severity::warning, "cannot admit hosts of RS_HA_PEERS", reason);
+      else if (event == "admin_password_is_comment")
+        add("default-password", severity::warning, "reports that ANYONE CAN LOG IN AS SUPERUSER: " + reason,
+            "change it now: holdfast users password rocketskates");
       else if (event == "address_script_missing")
         add("address-script-missing", severity::error, reason, address_script_remedy);
       else if (event == "files_not_shown")

@@ -2,6 +2,7 @@
 
 #include "crypto/digest.hpp"
 #include "util/base64.hpp"
+#include "util/comment_lines.hpp"
 
 #include <cctype>
 #include <iterator>
@@ -18,7 +19,7 @@ std::string encode_join_token(const join_token& token) {
 }
 
 msg::result<join_token> parse_join_token(std::string_view text) {
-  std::string compact(text.substr(0, max_join_token_bytes));
+  auto compact = util::without_comment_lines(text.substr(0, max_join_token_bytes));
   std::erase_if(compact, [](unsigned char c) { return std::isspace(c) != 0; });
   if (!compact.starts_with(join_token_prefix))
     return msg::failure("this is not a join token: run holdfast ha join-token on a member");

@@ -1,5 +1,6 @@
 #include "util/text_input.hpp"
 
+#include "util/secret_line.hpp"
 #include "util/unicode.hpp"
 
 #include <algorithm>
@@ -80,10 +81,7 @@ std::string decode_text(std::string_view bytes, std::string_view source) {
 }
 
 std::string decode_secret(std::string_view bytes, std::string_view source) {
-  const auto text = decode_text(bytes, source);
-  if (text.empty() || text.front() == '\n')
-    throw input_error(std::string(source) + ", line 1: empty; the secret must be on the first line");
-  return text.substr(0, text.find('\n'));
+  return find_secret(bytes, source).text;
 }
 
 std::string locate_offset(std::string_view source, std::string_view text, std::size_t offset) {

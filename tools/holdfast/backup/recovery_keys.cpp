@@ -8,6 +8,7 @@
 #include "store/key_records.hpp"
 #include "store/param_secret.hpp"
 #include "store/salts.hpp"
+#include "util/comment_lines.hpp"
 #include "util/json_text.hpp"
 
 #include <fmt/format.h>
@@ -27,7 +28,7 @@ constexpr std::size_t recovery_seed_bytes = 32;
 /// The key is ASCII, so dropping all other bytes accepts it with a byte order mark, line breaks, or 16-bit characters.
 std::string read_recovery_seed(const std::string& path) {
   std::string line;
-  for (const char byte : read_bytes(path)) {
+  for (const char byte : util::without_comment_lines(read_bytes(path))) {
     if (byte > ' ' && byte <= '~')
       line += static_cast<char>(std::tolower(byte));
   }

@@ -22,8 +22,8 @@ struct person {
 /// Tells on `err`, shows there when it is a terminal, and asks when standard input is one too.
 [[nodiscard]] person at_terminal(std::ostream& err);
 
-/// The password behind an argument: `-` is the first line of standard input, an empty one is asked for,
-/// anything else is the password. Throws failure when there is nobody to ask.
+/// The password behind an argument: `-` is the first line of standard input that is no comment, an empty one
+/// is asked for, anything else is the password. Throws failure when there is nobody to ask.
 [[nodiscard]] std::string password_from(const std::string& argument, const person& who,
                                         const std::string& prompt, bool is_new = false);
 

@@ -20,7 +20,7 @@ struct input_error : std::runtime_error {
 /// Throws input_error for a NUL or for invalid UTF-16. Other encodings pass unchanged.
 [[nodiscard]] std::string decode_text(std::string_view bytes, std::string_view source);
 
-/// The first line of decode_text(). Spaces are part of a secret. Throws input_error if the line is empty.
+/// The text of find_secret() (util/secret_line.hpp), for a credential whose wrong value a server would refuse anyway.
 [[nodiscard]] std::string decode_secret(std::string_view bytes, std::string_view source);
 
 /// "SOURCE, line N" for the byte at `offset`.
