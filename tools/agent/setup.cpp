@@ -3,6 +3,7 @@
 #include "tools/agent/embedded_files.hpp"
 #include "tools/agent/host.hpp"
 #include "tools/agent/rules.hpp"
+#include "util/shell_word.hpp"
 
 #include <sys/utsname.h>
 
@@ -60,7 +61,7 @@ void install_service(api_client& client, const agent_options& options, const std
   if (current != boot_env && options.boot_env.empty() && options.context.empty())
     throw std::runtime_error(
         "the machine's bootenv is " + current + ", and the agent would reboot it into that. To " +
-        "keep this system, run: holdfast machines update " + options.machine +
+        "keep this system, run: holdfast machines update " + util::shell_word(options.machine) +
         R"( '{"Workflow": "", "Stage": "local"}' --force. Otherwise name the running bootenv with --bootenv)");
   const auto root = std::filesystem::absolute(root_text);
   const auto state = plain_path(std::filesystem::absolute(options.state_directory));

@@ -7,6 +7,7 @@
 #include "tools/chaos/simulation/fingerprint.hpp"
 #include "tools/chaos/simulation/sandbox.hpp"
 #include "tools/chaos/simulation/scheduler.hpp"
+#include "util/shell_word.hpp"
 
 #include <CLI/CLI.hpp>
 #include <boost/algorithm/string/replace.hpp>
@@ -94,23 +95,19 @@ abilities abilities_here(const arguments& given) {
   return out;
 }
 
-std::string shell_word(std::string word) {
-  const auto is_plain = [](unsigned char c) { return std::isalnum(c) != 0 || std::strchr("/._+-", c) != nullptr; };
-  if (std::ranges::all_of(word, is_plain))
-    return word;
-  boost::replace_all(word, "'", "'\\''");
-  return "'" + word + "'";
+std::string shell_path(const fs::path& path) {
+  return holdfast::util::shell_word(path.string());
 }
 
 std::string replay_command(const arguments& given, const scenario& what) {
-  auto out = shell_word(fs::read_symlink("/proc/self/exe")) + " run" + (given.simulate ? " --simulate" : "") +
-             " --seed " + std::to_string(given.seed) + " --daemon " + shell_word(program_path(given.daemon)) +
-             " --cli " + shell_word(program_path(given.cli));
+  auto out = shell_path(fs::read_symlink("/proc/self/exe")) + " run" + (given.simulate ? " --simulate" : "") +
+             " --seed " + std::to_string(given.seed) + " --daemon " + shell_path(program_path(given.daemon)) +
+             " --cli " + shell_path(program_path(given.cli));
   if (!what.cluster.unsafe.empty())
-    out += " --unsafe-daemon " + shell_word(program_path(given.unsafe_daemon));
+    out += " --unsafe-daemon " + shell_path(program_path(given.unsafe_daemon));
   if (!given.disk_program.empty())
-    out += " --disk " + shell_word(fs::absolute(given.disk_program));
-  return out + (given.report_times ? " --report-times " : " ") + shell_word(fs::absolute(what.file));
+    out += " --disk " + shell_path(fs::absolute(given.disk_program));
+  return out + (given.report_times ? " --report-times " : " ") + shell_path(fs::absolute(what.file));
 }
 
 int run_one(const arguments& given, const scenario& what, const fs::path& folder) {

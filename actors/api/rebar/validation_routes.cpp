@@ -16,6 +16,7 @@
 #include "rebar/params/secure_values.hpp"
 #include "rebar/render/template_checks.hpp"
 #include "util/json_text.hpp"
+#include "util/shell_word.hpp"
 #include "util/work_meter.hpp"
 
 #include <algorithm>
@@ -73,8 +74,8 @@ std::vector<std::string> provisioning_findings(const msg::object_view& view, boo
       add("machine-waiting",
           fmt::format("the machine {} waits for an agent in the context {}, which Holdfast does not start",
                       json::text_at(machine, "Name"), context),
-          fmt::format("assign another workflow, or run there: drpcli machines processjobs {} --context '{}'",
-                      key, context));
+          fmt::format("assign another workflow, or run there: drpcli machines processjobs {} --context {}",
+                      key, util::shell_quoted(context)));
       break;
     }
     return true;

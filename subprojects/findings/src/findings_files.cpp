@@ -1,4 +1,5 @@
 #include "findings/findings_parts.hpp"
+#include "util/shell_word.hpp"
 
 #include <fmt/format.h>
 
@@ -104,8 +105,8 @@ private:
     if (const auto aside = files.aside; aside > 0)
       add("files-aside", severity::note, member,
           fmt::format("quarantined {} files that conflicted with the cluster's files", aside),
-          "check whether you need them; each is deleted after 90 days. To delete them now: rm -r '" +
-              files.aside_directory + "'");
+          "check whether you need them; each is deleted after 90 days. To delete them now: rm -r " +
+              util::shell_quoted(files.aside_directory));
   }
 
   std::vector<finding>& out_;

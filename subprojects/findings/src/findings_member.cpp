@@ -1,4 +1,5 @@
 #include "findings/findings_parts.hpp"
+#include "util/shell_word.hpp"
 
 #include <fmt/format.h>
 
@@ -43,7 +44,7 @@ private:
   /// node of a pair knows this one by its host name.
   [[nodiscard]] std::string control(const char* verb, const std::string& actor) const {
     const bool unique = !member_.name.empty() && !member_.standby.paired &&
-                        member_.name.find_first_of(" '\"\\$`;&|<>()*?") == std::string::npos &&
+                        util::shell_operand(member_.name) == member_.name &&
                         std::ranges::count(members_, member_.name, &examined_member::name) == 1;
     return fmt::format("holdfast actors {} {} --on {}", verb, actor, unique ? member_.name : member_.id);
   }

@@ -116,6 +116,7 @@ void examine_services(const std::vector<examined_member>& members, std::vector<f
     if (member.second_hand ? std::ranges::any_of(members, names_it) : names_it(member))
       examine_active_services(member, members, out);
     auto missing = all;
+    std::vector<std::string> failing;
     std::vector<std::string> failures;
     std::vector<std::string> rejections;
     std::vector<std::string> waiting;
@@ -123,6 +124,8 @@ void examine_services(const std::vector<examined_member>& members, std::vector<f
     for (const auto& one : member.health.consensus.services) {
       const auto& name = one.name;
       missing.erase(name);
+      if (one.failing)
+        failing.push_back(name);
       if (one.failing)
         failures.push_back(fmt::format("service {} fails: {}", name, one.error));
       else if (one.state == "waiting" && member.health.consensus.active_id == member.id)
@@ -133,14 +136,14 @@ void examine_services(const std::vector<examined_member>& members, std::vector<f
         rejections.push_back(fmt::format("configuration of service {}: {}", name, one.config_error));
     }
     const auto add = [&](rule_ref rule, severity how, const char* start, const auto& items,
-                         const char* remedy) {
+                         const std::string& remedy) {
       if (!items.empty())
         out.push_back({rule, how, member.id, fmt::format("{}{}", start, fmt::join(items, "; ")), remedy});
     };
     add("service-fails", severity::error, "", failures,
-        "see `journalctl -u holdfast-run@NAME` on its host; a cluster moves the active role to a member "
-        "whose "
-        "services work, and a pair does not");
+        fmt::format("see `journalctl -u holdfast-run@{}` on its host; a cluster moves the active role to a "
+                    "member whose services work, and a pair does not",
+                    fmt::join(failing, " -u holdfast-run@")));
     add("service-config", severity::warning, "", rejections,
         "correct the configuration; if it was rejected as a whole, the last good one stays in use");
     add("service-storage", severity::warning, "", unstored,
@@ -148,7 +151,9 @@ void examine_services(const std::vector<examined_member>& members, std::vector<f
     add("service-down", severity::error, "", waiting, service_down_remedy);
     if (!member.observer && lists_services(member))
       add("service-missing", severity::warning, "lacks services that other members have: ", missing,
-          "copy the service file to its host and run `systemctl enable --now holdfast-run@NAME` there");
+          fmt::format(
+              "copy the service file to its host and run `systemctl enable --now holdfast-run@{}` there",
+              fmt::join(missing, " holdfast-run@")));
   }
 }
 

@@ -1,4 +1,5 @@
 #include "findings/findings_parts.hpp"
+#include "util/shell_word.hpp"
 
 #include <fmt/format.h>
 
@@ -39,7 +40,7 @@ private:
     std::string remedy = "list them on its host (holdfast ha diverged)";
     if (here || !active.empty())
       remedy += ", reapply the writes you need (holdfast ha diverged FILE --apply" +
-                (here ? "" : " -E " + active) +
+                (here ? "" : " -E " + util::shell_word(active)) +
                 "), and only when nothing in it is needed, delete each: rm FILE";
     else
       remedy += "; once this node finds the active node, this remedy shows how to reapply them";

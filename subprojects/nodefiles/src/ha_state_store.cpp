@@ -4,6 +4,7 @@
 #include "nodefiles/address_choice.hpp"
 #include "store/enrolment_state.hpp"
 #include "util/ip_text.hpp"
+#include "util/shell_word.hpp"
 #include "util/uuid.hpp"
 
 #include <algorithm>
@@ -23,7 +24,8 @@ constexpr std::string_view copy_mark = "holdfast-ha-copy 1";
 std::string guidance(const std::string& root) {
   return " This node's identity is not lost and must not be replaced. Run `holdfast ha repair-state "
          "--base-root " +
-         root + "`, or restore " + std::string(state_name) + " from a backup of this node, then start again.";
+         util::shell_word(root) + "`, or restore " + std::string(state_name) +
+         " from a backup of this node, then start again.";
 }
 
 /// What an operator must not change by hand once the node is in a cluster (HST-07).

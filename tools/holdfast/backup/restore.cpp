@@ -22,6 +22,7 @@
 #include "tools/holdfast/machines/pending_installations.hpp"
 #include "nodefiles/life_files.hpp"
 #include "util/paths.hpp"
+#include "util/shell_word.hpp"
 #include "util/wall_clock.hpp"
 
 #include <raft/codec.hpp>
@@ -384,11 +385,11 @@ void restore_node(const restore_wish& wish, std::ostream& out) {
   else
     out << fmt::format("{0} is now a standalone node. Passwords are unchanged, and old tokens are invalid. "
                        "Make the daemon's user "
-                       "the owner of the folder, then run: holdfastd --base-root {0}\n"
+                       "the owner of the folder, then run: holdfastd --base-root {1}\n"
                        "Root on this host then needs no password. --admin-password-file has no effect on a "
-                       "restored node; to set a password, run: RS_BASE_ROOT={0} holdfast users password "
+                       "restored node; to set a password, run: RS_BASE_ROOT={1} holdfast users password "
                        "rocketskates\n",
-                       wish.base_root);
+                       wish.base_root, util::shell_word(wish.base_root));
 }
 
 } // namespace

@@ -5,6 +5,7 @@
 #include "tools/holdfast/client/json_access.hpp"
 #include "util/base64.hpp"
 #include "util/http_status.hpp"
+#include "util/shell_word.hpp"
 
 #include <algorithm>
 #include <filesystem>
@@ -223,7 +224,8 @@ void session::fetch_token() {
   if (password_refused_)
     throw failure{error_text(answer) + "\n" + endpoint_ + " refused the user name or password of " +
                   settings_.username + ": set the credentials with RS_KEY=USER:PASSWORD, or -U and -P.\n" +
-                  "Root on a node can set a lost password with: holdfast users password " + settings_.username};
+                  "Root on a node can set a lost password with: holdfast users password " +
+                  util::shell_operand(settings_.username)};
   if (http_status::is_error(answer.status))
     throw_error(answer);
   const document body = parse_json(answer.body, "the login response");

@@ -7,6 +7,8 @@
 #include "tools/holdfast/client/session.hpp"
 #include "util/http_status.hpp"
 #include "util/json_fields.hpp"
+#include "util/override_warning.hpp"
+#include "util/shell_word.hpp"
 #include "util/wall_clock.hpp"
 
 #include <algorithm>
@@ -92,7 +94,7 @@ socket_target session::socket_to(const std::string& endpoint, const std::string&
       return std::string{};
     auto why = refusal_of(config, known, named, endpoint, shown, authority);
     if (!why.empty() && unreported && !pinned.met())
-      why = "its certificate is not known here; `holdfast -E " + endpoint + " info check` pins it";
+      why = "its certificate is not known here; `holdfast -E " + util::shell_word(endpoint) + " info check` pins it";
     return why;
   };
   return {endpoint, std::move(what), settings_.insecure ? "" : settings_.ca_file, std::move(says)};

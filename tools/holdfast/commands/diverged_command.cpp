@@ -5,6 +5,7 @@
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/keys/diverged_keys.hpp"
 #include "util/json_value.hpp"
+#include "util/shell_word.hpp"
 
 #include <algorithm>
 #include <array>
@@ -192,9 +193,9 @@ std::string reason_for_loss(const lost_object& lost) {
   if (lost.prefix == standby::diverged_etcd_prefix)
     return "lost: etcd writes cannot be reapplied";
   if (lost.prefix == standby::diverged_passwords_prefix)
-    return "lost: set the password again with holdfast users password " + lost.key;
+    return "lost: set the password again with holdfast users password " + util::shell_operand(lost.key);
   if (lost.prefix == standby::diverged_packs_prefix)
-    return lost.object == "null" ? "lost: run holdfast contents destroy " + lost.key
+    return lost.object == "null" ? "lost: run holdfast contents destroy " + util::shell_operand(lost.key)
                                  : "lost: upload the content pack again";
   return {};
 }

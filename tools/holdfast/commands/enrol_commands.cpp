@@ -9,6 +9,7 @@
 #include "tools/holdfast/commands/setup_commands.hpp"
 #include "util/http_status.hpp"
 #include "util/ip_text.hpp"
+#include "util/shell_word.hpp"
 
 #include <algorithm>
 #include <fcntl.h>
@@ -199,7 +200,7 @@ void add_enroll(CLI::App& ha, context& c) {
       throw failure{
           w->url + " is already in a cluster and the connected node (" + c.server().endpoint() +
           ") is not: run the command against the cluster, with the URL of the new node: holdfast -E " +
-          w->url + " ha enroll NEW-NODE-URL USER ..."};
+          util::shell_word(w->url) + " ha enroll NEW-NODE-URL USER ..."};
     // A node that is in no cluster can only enroll itself, which founds one.
     if (!clustered && text(here, "ConsensusID") != text(state, "ConsensusID"))
       throw failure{

@@ -15,6 +15,7 @@
 #include "util/ip_text.hpp"
 #include "util/json_text.hpp"
 #include "util/paths.hpp"
+#include "util/shell_word.hpp"
 
 #include <fmt/format.h>
 
@@ -122,6 +123,8 @@ std::string find_serving_cluster(context& c, const msg::ha_state& state) {
 std::string check_membership(context& c, const std::string& root, const msg::ha_state& state) {
   if (std::filesystem::exists(root + "/raft/reset"))
     throw failure{"this node is being reset: start its daemon. Nothing was changed"};
+  // Without the option, the command would reset the node in the default base root.
+  const auto reset = "holdfast ha reset --base-root " + util::shell_word(root);
   const bool recorded =
       cluster::load_removal(root, cluster::stored_raft_id(root)) != cluster::removal_level::none;
   const auto peers = recorded ? peer_reports{} : ask_former_peers(c, root, state);
@@ -133,7 +136,7 @@ std::string check_membership(context& c, const std::string& root, const msg::ha_
                                 "server, add --force",
                                 printable(serving),
                                 peers.running.empty()
-                                    ? "Run holdfast ha reset, start this node, and join it to that cluster"
+                                    ? "Run " + reset + ", start this node, and join it to that cluster"
                                     : "Start this member instead")};
     return peers.running.empty()
                ? ""
@@ -148,7 +151,7 @@ std::string check_membership(context& c, const std::string& root, const msg::ha_
   if (!c.config.force)
     throw failure{
         danger +
-        ". Nothing was changed. To use this node again, run holdfast ha reset, which keeps its "
+        ". Nothing was changed. To use this node again, run " + reset + ", which keeps its "
         "data aside, start it and run holdfast ha join TOKEN. Only if that cluster is permanently gone "
         "and has no backup, add --force"};
   return "WARNING: " + danger + ".\nContinue only if that cluster is permanently gone.\n\n";

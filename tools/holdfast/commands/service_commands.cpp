@@ -5,6 +5,7 @@
 #include "tools/holdfast/services/service_runner.hpp"
 #include "util/json_fields.hpp"
 #include "util/process.hpp"
+#include "util/shell_word.hpp"
 
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
@@ -102,9 +103,9 @@ void enable_unit(context& c, const std::string& name) {
       ".service";
   if (!c.config.force && (systemctl({"is-enabled", "--", unit}, util::null_stream) ||
                           systemctl({"is-active", "--", unit}, util::null_stream)))
-    throw failure{fmt::format("{0} would run a second copy: run `systemctl disable --now {0}`, or use "
+    throw failure{fmt::format("{0} would run a second copy: run `systemctl disable --now {1}`, or use "
                               "--force if it serves something else",
-                              unit)};
+                              unit, util::shell_operand(unit))};
   if (!systemctl({"enable", "--now", "holdfast-run@" + name}, util::inherited_stream))
     throw failure{"cannot enable holdfast-run@" + name + ": see the message of systemctl above"};
   *c.out << "enabled holdfast-run@" << name << "; `holdfast services` shows its state\n";

@@ -5,6 +5,7 @@
 #include "tools/holdfast/certificates/certificate_commands.hpp"
 #include "tools/holdfast/client/json_access.hpp"
 #include "util/json_fields.hpp"
+#include "util/shell_word.hpp"
 
 #include <fmt/chrono.h>
 
@@ -25,19 +26,6 @@ std::string create_join_token(session& server, const std::string& ttl) {
   return text(server.send("POST", join_tokens_path, body)["Tokens"][0], "Token");
 }
 
-/// One word of a POSIX shell.
-std::string shell_word(const std::string& text) {
-  const auto is_plain = [](unsigned char c) {
-    return std::isalnum(c) != 0 || std::strchr("/._-", c) != nullptr;
-  };
-  if (std::ranges::all_of(text, is_plain))
-    return text;
-  std::string out = "'";
-  for (const char c : text)
-    out += c == '\'' ? "'\\''" : std::string(1, c);
-  return out + "'";
-}
-
 void init_cluster(context& c, const msg::init_cluster& call, const std::vector<std::string>& dns_names,
                   bool with_token) {
   check_certificate_names(dns_names);
@@ -52,7 +40,7 @@ void init_cluster(context& c, const msg::init_cluster& call, const std::vector<s
     set("Fingerprint", fingerprint);
   const auto script = text(report, "VirtInterfaceScript");
   // The token stays the last word, where scripts look for it.
-  const auto options = script.empty() ? "" : "--interface-script " + shell_word(script) + " ";
+  const auto options = script.empty() ? "" : "--interface-script " + util::shell_word(script) + " ";
   if (with_token)
     set("JoinCommand", "holdfast ha join " + options + create_join_token(c.server(), "24h"));
   if (flag(report, "NeedsPassword")) { // last, because it ends this session

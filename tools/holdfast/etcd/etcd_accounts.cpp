@@ -2,6 +2,7 @@
 
 #include "objects/access/etcd_names.hpp"
 #include "tools/holdfast/client/printable.hpp"
+#include "util/shell_word.hpp"
 
 #include <fmt/format.h>
 #include <google/protobuf/stubs/strutil.h>
@@ -21,9 +22,9 @@ std::string escaped_if_binary(const std::string& text) {
 std::string etcd_create_command(std::string_view kind, const std::string& object) {
   constexpr std::size_t longest_argument =
       100'000; // Linux allows 128 KiB, and printf is built into the shell
-  const auto word = google::protobuf::StringReplace(object, "'", R"('\'')", true);
-  return word.size() > longest_argument ? fmt::format("printf %s '{}' | holdfast {} create -", word, kind)
-                                        : fmt::format("holdfast {} create '{}'", kind, word);
+  const auto word = util::shell_quoted(object);
+  return word.size() > longest_argument ? fmt::format("printf %s {} | holdfast {} create -", word, kind)
+                                        : fmt::format("holdfast {} create {}", kind, word);
 }
 
 /// Empty if no claim covers just these keys. A claim is split at commas and trimmed, and a final star makes a prefix.
@@ -108,7 +109,7 @@ etcd_accounts plan_etcd_accounts(session& server, etcd_source& source) {
     if (!roles_here.contains(name)) {
       out.commands.push_back(
           etcd_create_command("users", fmt::format(R"({{"Name": "{}", "Roles": {}}})", name, roles)));
-      out.password_commands.push_back(fmt::format("holdfast users password '{}'", name));
+      out.password_commands.push_back("holdfast users password " + util::shell_quoted(name));
     } else if (!same(roles_here.at(name), roles)) {
       out.warnings.push_back(fmt::format("user \"{}\" is left out, because it exists here with the roles {}. "
                                          "A client certificate with that name gets "

@@ -3,6 +3,7 @@
 #include "tools/holdfast/client/json_access.hpp"
 #include "tools/holdfast/services/dhcp/dhcp_state.hpp"
 #include "util/base64.hpp"
+#include "util/shell_word.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -27,7 +28,8 @@ config_set config_of_keys(const value& page, const std::string& prefix) {
     out.revision = std::max(out.revision, number(one, "Revision"));
   }
   if (out.files.empty())
-    out.defect = fmt::format("there are no keys below {0}: run `holdfast kv push DIRECTORY {0}`", prefix);
+    out.defect = fmt::format("there are no keys below {}: run `holdfast kv push DIRECTORY {}`", prefix,
+                             util::shell_operand(prefix));
   if (!text(page, "Next").empty())
     out.defect = "the keys below " + prefix + " exceed 2000 files or 6 MiB";
   return out;

@@ -1,6 +1,7 @@
 #include "tools/holdfast/services/service_order.hpp"
 
 #include "tools/holdfast/client/document.hpp"
+#include "util/shell_word.hpp"
 #include "util/text_input.hpp"
 
 #include <fmt/format.h>
@@ -56,8 +57,8 @@ void require_valid_order(const service_map& all, const std::string& name) {
     const auto found = all.find(earlier);
     if (found == all.end())
       throw failure{fmt::format("after: {0}.yaml is missing or invalid: put it beside this file, and run "
-                                "`holdfast services check {0}`",
-                                earlier)};
+                                "`holdfast services check {1}`",
+                                earlier, util::shell_operand(earlier))};
     if (found->second.active_only && !service.active_only)
       throw failure{fmt::format(
           "after: {} runs only on the active member, so this service needs `where: active` too", earlier)};

@@ -1,6 +1,7 @@
 #include "tools/holdfast/services/trusted_path.hpp"
 
 #include "tools/holdfast/client/document.hpp"
+#include "util/shell_word.hpp"
 
 #include <fmt/format.h>
 #include <sys/stat.h>
@@ -63,8 +64,8 @@ private:
   /// The owner of a link can replace it only in a directory that is writable and sticky.
   void follow(const std::filesystem::path& link, const struct stat& info) {
     if (!is_owned(info) && (status_of(at_).st_mode & (S_IWGRP | S_IWOTH)) != 0)
-      throw failure{
-          fmt::format("another user could replace {}: run `chown -h root {}`", file_, link.string())};
+      throw failure{fmt::format("another user could replace {}: run `chown -h root {}`", file_,
+                                util::shell_word(link.string()))};
     std::error_code error;
     const auto target = std::filesystem::read_symlink(link, error);
     if (error || ++links_ > most_links)
@@ -80,7 +81,7 @@ private:
     const bool sticky = S_ISDIR(info.st_mode) && (info.st_mode & S_ISVTX) != 0;
     if (!is_owned(info) || (!sticky && (info.st_mode & (S_IWGRP | S_IWOTH)) != 0))
       throw failure{fmt::format("another user could replace {0}: run `chown root {1}` and `chmod go-w {1}`",
-                                file_, path.string())};
+                                file_, util::shell_word(path.string()))};
   }
 
   std::string file_;

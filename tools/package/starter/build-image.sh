@@ -67,4 +67,4 @@ rm -rf "${root:?}"/boot/* "$root"/usr/share/locale "$root"/usr/share/man "$root"
 find "$root/usr/share/doc" -type f ! -name copyright -delete
 chroot "$root" bash -o pipefail -c 'find . | cpio --quiet -o -H newc | zstd -q -T0 -6' >"$work/initrd.img"
 mv "$work/linux" "$work/initrd.img" "$folder/"
-echo "Done. Upload it with: holdfast files upload $folder as starter"
+printf 'Done. Upload it with: holdfast files upload %s as starter\n' "$(env printf %q "$folder")"

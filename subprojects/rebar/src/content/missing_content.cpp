@@ -7,6 +7,7 @@
 #include "store/api_ca.hpp"
 #include "store/derived/outline.hpp"
 #include "store/file_records.hpp"
+#include "util/shell_word.hpp"
 #include "util/values.hpp"
 #include "util/work_meter.hpp"
 
@@ -118,7 +119,8 @@ private:
     else if (!find_file(view_, "isos", file))
       add(user, fmt::format("its discovery image {}", file),
           fmt::format("{}run: holdfast isos upload {} as {}",
-                      url.empty() ? "" : fmt::format("download {}, and ", url), file, file));
+                      url.empty() ? "" : fmt::format("download {}, and ", url), util::shell_operand(file),
+                      util::shell_word(file)));
   }
 
   const msg::object_view& view_;
