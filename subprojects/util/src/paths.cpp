@@ -6,6 +6,21 @@ namespace holdfast::util {
 
 namespace fs = std::filesystem;
 
+namespace {
+
+/// Whether a digit is on both sides of each colon, as in a time of day.
+bool has_only_time_colons(std::string_view name) {
+  const auto is_digit = [name](std::size_t at) {
+    return at < name.size() && name[at] >= '0' && name[at] <= '9';
+  };
+  for (auto at = name.find(':'); at != std::string_view::npos; at = name.find(':', at + 1))
+    if (!is_digit(at - 1) || !is_digit(at + 1))
+      return false;
+  return true;
+}
+
+} // namespace
+
 fs::path directory_path(const fs::path& given) {
   fs::path out;
   for (const auto& part : fs::absolute(given)) {
@@ -22,12 +37,7 @@ std::string remote_path_error(std::string_view path) {
   const auto colon = path.find(':');
   if (colon == std::string_view::npos || path.find('/') < colon)
     return {};
-  constexpr std::string_view digits = "0123456789";
-  const auto hour = path.substr(0, colon).find_last_not_of(digits) + 1; // 0 if all are digits
-  const auto minute_end = std::min(path.find_first_not_of(digits, colon + 1), path.size());
-  if (colon - hour == 2 && minute_end - colon == 3 &&
-      path.substr(0, hour).find_first_of("@[") == std::string_view::npos &&
-      (hour == 0 || std::string_view("T_- ").find(path[hour - 1]) != std::string_view::npos))
+  if (has_only_time_colons(path.substr(0, path.find('/'))))
     return {};
   std::error_code unreadable;
   if (!path.substr(colon).starts_with("://") && fs::exists(path.substr(0, path.find('/')), unreadable))

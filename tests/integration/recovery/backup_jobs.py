@@ -339,10 +339,10 @@ def test_urls(place, holdfast, _):
         for option in ("--base-root", "--wal-root", "--file-root"):
             done = subprocess.run([host.node.daemon, option, path], capture_output=True, text=True, timeout=DEADLINE)
             expect(done.returncode == 64 and "local path" in done.stderr, f"{option}: {done.stderr}")
-    for path in (":s3:bucket", "s3:/bucket", "[::1]:x", "10.0.0.10:22", "host10:20/x", "offsite:", "file:///tmp/x"):
+    for path in (":s3:bucket", "s3:/bucket", "[::1]:x", "[2001:470::1]:2", "10.0.0.10:/x", "host10:x", "offsite:", "file:///tmp/x"):
         expect("remote location" in host.run("backup", "run", path, "--once").stderr, path)
     expect(not list(empty.iterdir()), f"created: {list(empty.iterdir())}")
-    for path in ("./offsite:backups", "backup-2027-01-31T12:00:00+01:00", "12:00"):
+    for path in ("./offsite:backups", "backup-2027-01-31T12:00:00+01:00", "12:00", "daily.12:30", "at9:5", "10.0.0.10:22"):
         host.ok("backup", "run", path, "--once")
     host.ok("backup", "verify", "offsite:backups")  # it exists now
     (empty / "s3:").mkdir()

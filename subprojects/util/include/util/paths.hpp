@@ -12,8 +12,8 @@ namespace holdfast::util {
 [[nodiscard]] std::filesystem::path directory_path(const std::filesystem::path& given);
 
 /// Empty for a local path. Otherwise explains that it is a URL, or has the form REMOTE:PATH of rclone, rsync and scp. As in those
-/// tools, that is a colon before the first slash, except in a time of day such as backup-2027-01-31T12:00, and in a name
-/// that exists. A URL is always refused.
+/// tools, that is a colon before the first slash, except between digits, as in daily.12:30, and in a name that exists.
+/// A URL is always refused.
 [[nodiscard]] std::string remote_path_error(std::string_view path);
 
 /// True if the directory is missing or holds nothing but the lost+found of a new file system.
