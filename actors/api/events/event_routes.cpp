@@ -56,7 +56,7 @@ awaitable<http_response> post_event(request_context& ctx, event_hub& hub) {
     throw api_error({"events",
                      posted->key,
                      ctx.head().method_name,
-                     {"Events of type " + posted->type + (posted->type == "cluster" ? " with this action" : "") +
+                     {"Events of type " + posted->type + (is_server_event(posted->type, "") ? "" : " with this action") +
                       " are reserved for the server: use a custom type"},
                      http_status::unprocessable_content});
   posted->principal = ctx.who->name();

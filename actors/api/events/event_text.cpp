@@ -79,10 +79,16 @@ std::string to_json(const msg::change& change, bool blank) {
 }
 
 bool is_server_event(std::string_view type, std::string_view action) {
-  constexpr std::array<std::string_view, 8> own = {"log",       "vip",     "files", "isos", "plugin_providers",
-                                                   "websocket", "standby", "trust"};
+  constexpr std::array<std::string_view, 6> own = {"log", "vip", "files", "isos", "plugin_providers", "websocket"};
+  constexpr std::string_view of_pairs[] = {"alone", "diverged", "fenced", "in_sync", "lost", "promoted", "yielded"};
+  constexpr std::string_view of_trust[] = {"clock",   "dropped", "late",  "overdue",
+                                           "refused", "renewed", "signs", "spread"};
   if (type == "cluster")
     return is_journal_event(action);
+  if (type == "standby")
+    return std::ranges::count(of_pairs, action) != 0;
+  if (type == "trust")
+    return std::ranges::count(of_trust, action) != 0;
   const auto* desc = find_kind(type);
   return (desc != nullptr && !desc->open_events) || is_hidden_prefix(type) ||
          std::find(own.begin(), own.end(), type) != own.end();
