@@ -48,6 +48,14 @@ void await_start(const net::unique_fd& channel) {
     ::recv(channel.get(), &first, 1, 0);
 }
 
+std::shared_ptr<shared_time> map_shared_time() {
+  void* memory =
+      ::mmap(nullptr, sizeof(shared_time), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+  if (memory == MAP_FAILED)
+    throw std::system_error(errno, std::generic_category(), "cannot map shared memory");
+  return {new (memory) shared_time(0), [](shared_time* mapped) { ::munmap(mapped, sizeof(shared_time)); }};
+}
+
 } // namespace
 
 boot_time boot_now() {
@@ -56,13 +64,14 @@ boot_time boot_now() {
   return std::chrono::seconds(now.tv_sec) + boot_time(now.tv_nsec);
 }
 
-fenced_process::fenced_process(const fence_options& options) {
+fenced_process::fenced_process(const fence_options& options) : signalled_at_(map_shared_time()) {
   std::array<int, 2> ends{};
   if (::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()) != 0)
     throw std::system_error(errno, std::generic_category(), "cannot create a socket pair");
   channel_ = net::unique_fd(ends[0]);
   net::unique_fd other_end(ends[1]);
   const fence_launch launch{options,
+                            *signalled_at_,
                             other_end.get(),
                             c_strings(options.arguments),
                             c_strings(options.environment),

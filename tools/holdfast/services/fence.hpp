@@ -10,9 +10,11 @@
 
 #include <sys/types.h>
 
+#include <atomic>
 #include <chrono>
 #include <csignal>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -22,6 +24,9 @@ namespace holdfast::cli {
 /// CLOCK_BOOTTIME, which also counts while the host is suspended.
 using boot_time = std::chrono::nanoseconds;
 [[nodiscard]] boot_time boot_now();
+/// A boot_time in memory that forked processes share.
+using shared_time = std::atomic<boot_time::rep>;
+static_assert(shared_time::is_always_lock_free);
 
 struct service_account {
   uid_t uid = 0;
@@ -78,12 +83,14 @@ public:
   void extend(boot_time deadline) const;
   /// SIGKILL reaches all processes, any other signal only the first.
   void signal(int number) const;
-  /// Sends each process the stop signal once, within `stop_time`. The program has then exited only when all of them have.
+  /// Sends each process the stop signal once, in the order of `stopping`. The program has then exited only when all of them have.
   void stop() const;
   /// Stops the program, and makes the current deadline final.
   void expire() const;
 
   [[nodiscard]] pid_t id() const { return fence_; }
+  /// When a process last got the stop signal; 0 if none has.
+  [[nodiscard]] boot_time last_stop_signal() const { return boot_time(signalled_at_->load()); }
   /// Whether the first process discards that signal now. False if unknown.
   [[nodiscard]] bool ignores(int number) const;
 
@@ -91,6 +98,7 @@ public:
   std::optional<fence_exit> wait(std::chrono::milliseconds limit);
 
 private:
+  std::shared_ptr<shared_time> signalled_at_;
   net::unique_fd channel_;
   pid_t fence_ = -1;
   bool expired_ = false;

@@ -172,8 +172,8 @@ void set_next_pid(pid_t next) {
 /// PID 1 of the namespace. Its exit kills the processes that remain.
 class init_process {
 public:
-  init_process(const fence_options& options, pid_t program)
-      : options_(options), program_(program), stop_(options, program) {}
+  init_process(const fence_launch& launch, pid_t program)
+      : options_(launch.options), program_(program), stop_(options_, program, launch.signalled_at) {}
 
   [[noreturn]] void run() {
     for (;;) {
@@ -262,7 +262,7 @@ private:
   check_call(program >= 0, "fork");
   if (program == 0)
     become_program(launch);
-  init_process(launch.options, program).run();
+  init_process(launch, program).run();
 }
 
 void create_namespace(const fence_launch& launch) {

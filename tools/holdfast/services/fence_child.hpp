@@ -17,6 +17,7 @@ struct fence_order {
 
 struct fence_launch {
   const fence_options& options;
+  shared_time& signalled_at; ///< see fenced_process::last_stop_signal()
   int channel = -1;
   std::vector<char*> arguments; ///< null-terminated
   std::vector<char*> environment;

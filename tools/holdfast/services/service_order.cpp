@@ -88,7 +88,9 @@ stop_order::stop_order(const cluster::service_paths& paths, const std::string& n
     // Without a quorum, a runner stops only after its ttl.
     const auto reaction = runner_reaction + (role_lost ? service.ttl : std::chrono::milliseconds(0));
     begins_by_[other] = boot_now() + reaction;
-    deadline_ += reaction + service.stop_timeout + runner_reaction;
+    // Its last process can get the signal just before the time of its first one ends.
+    deadline_ +=
+        reaction + (service.stopping == stop_mode::all ? 1 : 2) * service.stop_timeout + runner_reaction;
   }
 }
 

@@ -250,11 +250,12 @@ private:
       }
     }
     process.stop();
-    const auto kill_at = boot_now() + definition_.stop_timeout;
+    const auto began = boot_now();
     for (bool killed = false;;) {
       if (const auto ended = process.wait(supervisor_tick))
         return *ended;
-      if (boot_now() < kill_at)
+      // Each process has the whole time from its own signal, and its parents must outlive it.
+      if (!killed && boot_now() < std::max(began, process.last_stop_signal()) + definition_.stop_timeout)
         continue;
       if (!std::exchange(killed, true))
         report_error(

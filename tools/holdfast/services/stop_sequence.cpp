@@ -128,6 +128,7 @@ bool stop_sequence::signal_others(bool at_half_time) {
 bool stop_sequence::send(pid_t process) const {
   if (::kill(process, options_.stop_signal) != 0)
     return false;
+  signalled_at_ = boot_now().count();
   ::kill(process, SIGCONT);
   return true;
 }

@@ -13,9 +13,11 @@ namespace holdfast::cli {
 
 class stop_sequence {
 public:
-  stop_sequence(const fence_options& options, pid_t first) : options_(options), first_(first) {}
+  /// `signalled_at` gets the time of each signal.
+  stop_sequence(const fence_options& options, pid_t first, shared_time& signalled_at)
+      : options_(options), signalled_at_(signalled_at), first_(first) {}
 
-  /// `time_left` ends with SIGKILL. Another call can only bring the remaining steps forward.
+  /// The steps divide `time_left`. Another call can only bring the remaining steps forward.
   void begin(std::chrono::nanoseconds time_left);
   [[nodiscard]] bool has_begun() const { return begun_; }
 
@@ -35,6 +37,7 @@ private:
   [[nodiscard]] bool send(pid_t process) const;
 
   const fence_options& options_;
+  shared_time& signalled_at_;
   pid_t first_; ///< 0 once it has exited
   bool begun_ = false;
   waiting waiting_ = waiting::nobody; ///< for the signal
