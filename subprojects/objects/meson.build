@@ -8,7 +8,8 @@ sources = files('src/bootstrap.cpp', 'src/delete_rules.cpp', 'src/dependants/ava
   'src/object_defaults.cpp', 'src/object_list.cpp', 'src/object_records.cpp', 'src/object_shape.cpp', 'src/object_sight.cpp',
   'src/proposed/object_turns.cpp', 'src/proposed/proposed_view.cpp', 'src/proposed/proposed_writes.cpp',
   'src/query/filter_terms.cpp', 'src/query/index_range.cpp', 'src/query/projection.cpp', 'src/query/value_index.cpp',
-  'src/scopes.cpp', 'src/text/go_time.cpp', 'src/text/ipv4_range.cpp', 'src/text/json_patch.cpp', 'src/text/stored_array.cpp',
+  'src/scopes.cpp', 'src/sent_fields.cpp',
+  'src/text/go_time.cpp', 'src/text/ipv4_range.cpp', 'src/text/json_patch.cpp', 'src/text/stored_array.cpp',
   'src/text/text_pattern.cpp', 'src/text/time_span.cpp', 'src/transaction_draft.cpp', 'src/validation.cpp', 'src/write_plans.cpp')
 access_sources = files('src/access/auth_throttle.cpp', 'src/access/authorization.cpp', 'src/access/claims.cpp',
   'src/access/grants.cpp', 'src/access/identity.cpp', 'src/access/login_line.cpp', 'src/access/ownership.cpp',

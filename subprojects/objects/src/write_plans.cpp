@@ -11,10 +11,12 @@
 #include "objects/object_records.hpp"
 #include "objects/object_shape.hpp"
 #include "objects/object_sight.hpp"
+#include "objects/sent_fields.hpp"
 #include "objects/text/json_patch.hpp"
 #include "objects/validation.hpp"
 #include "util/base64.hpp"
 #include "util/http_status.hpp"
+#include "util/utf8_repair.hpp"
 
 namespace holdfast::api {
 namespace {
@@ -60,6 +62,36 @@ void refuse_locked(const write_request& request, const found_object& found, cons
     refuse(request, found.key, request.method, {"Locked"}, http_status::conflict);
 }
 
+/// What a body has said beyond the shaped object.
+struct body_notes {
+  std::vector<std::string> named; ///< as for sent_fields
+  std::optional<std::string> repeated;
+  bool is_whole = true;
+};
+
+json::document decode_with_notes(const kind& desc, std::string_view method, std::string_view body,
+                                 json::allocator* memory, body_notes& notes) {
+  auto out = json::parse(body, {}, memory, &notes.repeated);
+  if (!out)
+    throw api_error(undecodable(method, out.error()));
+  if (out->IsObject())
+    for (const auto& [name, content] : out->GetObject())
+      if (content.IsFalse() && notes.named.size() < desc.fields.size())
+        notes.named.emplace_back(json::text(name));
+  if (const auto shaped = shape_object(desc, *out, out->GetAllocator()); !shaped)
+    throw api_error(undecodable(method, shaped.error()));
+  return std::move(*out);
+}
+
+/// These come first, because a response has room for only a few warnings.
+write_plan with_body_warnings(write_plan plan, const body_notes& notes, std::vector<std::string> warnings) {
+  if (notes.repeated)
+    warnings.push_back("the key " + msg::as_utf8(notes.repeated->substr(0, 100)) +
+                       " appears twice in one object, so only its last value is used");
+  plan.warnings.insert(plan.warnings.begin(), warnings.begin(), warnings.end());
+  return plan;
+}
+
 write_plan finish(transaction_draft& draft, const write_request& request, const std::string& key,
                   const json::value& object, unsigned status) {
   const auto& desc = *request.desc;
@@ -78,7 +110,7 @@ write_plan finish(transaction_draft& draft, const write_request& request, const 
 
 /// Puts a changed object in the place of the found one.
 write_plan put_changed(transaction_draft& draft, const write_request& request, const found_object& found,
-                       json::value& object, json::allocator& memory) {
+                       json::value& object, const body_notes& notes, json::allocator& memory) {
   const auto& desc = *request.desc;
   // Clients do not see every secret, so an empty one means that the stored one stays.
   keep_secrets(found.doc, object, memory);
@@ -89,10 +121,14 @@ write_plan put_changed(transaction_draft& draft, const write_request& request, c
   refuse_locked(request, found, &object);
   if (desc.of_agent)
     refuse_foreign_object(request.asker, json::text_at(object, installed_model().agents.owner_field));
+  std::optional<sent_fields> sent;
+  if (!is_own_object(request.asker, desc.name, key)) // an agent expects what the rules do
+    sent.emplace(desc, &found.doc, object, notes.named, notes.is_whole, memory);
   follow_write(draft, request, key, &found.doc, object, memory);
   put_over(draft, desc, key, object, memory, found.server.bundle, found.doc);
   draft.forget_if_unchanged(desc.name, key);
-  return finish(draft, request, key, object, http_status::ok);
+  return with_body_warnings(finish(draft, request, key, object, http_status::ok), notes,
+                            sent ? sent->warnings(object) : std::vector<std::string>());
 }
 
 void check_patch_rights(const write_request& request, const std::string& key,
@@ -158,19 +194,17 @@ fresh_values draw_fresh_values() {
 
 json::document decode_object(const kind& desc, std::string_view method, std::string_view body,
                              json::allocator* memory) {
-  auto out = json::parse(body, {}, memory);
-  if (!out)
-    throw api_error(undecodable(method, out.error()));
-  if (const auto shaped = shape_object(desc, *out, out->GetAllocator()); !shaped)
-    throw api_error(undecodable(method, shaped.error()));
-  return std::move(*out);
+  body_notes unused;
+  return decode_with_notes(desc, method, body, memory, unused);
 }
 
 write_plan plan_create(const msg::view_ptr& view, const write_request& request) {
   const auto& desc = *request.desc;
   json::small_memory trees;
   auto& memory = trees.get();
-  auto doc = decode_object(desc, request.method, request.body, &memory);
+  body_notes notes;
+  auto doc = decode_with_notes(desc, request.method, request.body, &memory, notes);
+  const sent_fields sent(desc, nullptr, doc, notes.named, true, memory);
   if (desc.rule == key_rule::uuid && key_of(desc, doc).empty())
     json::set_member(doc, desc.key_field, json::make_text(request.fresh.uuid, memory), memory);
   if (desc.rules->fill)
@@ -187,7 +221,7 @@ write_plan plan_create(const msg::view_ptr& view, const write_request& request) 
     return desc.rules->create(std::move(draft), request, doc);
   follow_write(draft, request, key, nullptr, doc, doc.GetAllocator());
   put_object(draft, desc, key, doc, doc.GetAllocator());
-  return finish(draft, request, key, doc, http_status::created);
+  return with_body_warnings(finish(draft, request, key, doc, http_status::created), notes, sent.warnings(doc));
 }
 
 write_plan plan_replace(const msg::view_ptr& view, const write_request& request) {
@@ -197,18 +231,20 @@ write_plan plan_replace(const msg::view_ptr& view, const write_request& request)
   if (request.check)
     request.check("update", found.key);
   refuse_read_only(request, found);
-  auto doc = decode_object(*request.desc, request.method, request.body, &trees.get());
+  body_notes notes;
+  auto doc = decode_with_notes(*request.desc, request.method, request.body, &trees.get(), notes);
   if (key_of(*request.desc, doc).empty())
     json::set_member(doc, request.desc->key_field, json::make_text(found.key, doc.GetAllocator()),
                      doc.GetAllocator());
-  return put_changed(draft, request, found, doc, doc.GetAllocator());
+  return put_changed(draft, request, found, doc, notes, doc.GetAllocator());
 }
 
 write_plan plan_patch(const msg::view_ptr& view, const write_request& request) {
   transaction_draft draft(view);
   json::small_memory trees;
   auto found = fetch(draft, request, trees.get());
-  const auto body = json::parse(request.body, {}, &trees.get());
+  body_notes notes{{}, {}, false};
+  const auto body = json::parse(request.body, {}, &trees.get(), &notes.repeated);
   if (!body)
     throw api_error(undecodable(request.method, body.error()));
   const auto decoded = decode_patch(*body);
@@ -226,7 +262,15 @@ write_plan plan_patch(const msg::view_ptr& view, const write_request& request) {
     refuse(request, found.key, "PATCH", patch_messages(steps, patched.error()), http_status::conflict);
   if (const auto shaped = shape_object(*request.desc, target, memory); !shaped)
     throw api_error(undecodable(request.method, shaped.error()));
-  return put_changed(draft, request, found, target, memory);
+  for (const auto& step : steps) {
+    if (step.op != patch_op::add && step.op != patch_op::replace)
+      continue;
+    if (step.path_text.empty())
+      notes.is_whole = true;
+    else if (step.path_text.find('/', 1) == std::string::npos)
+      notes.named.emplace_back(step.path_text.substr(1));
+  }
+  return put_changed(draft, request, found, target, notes, memory);
 }
 
 write_plan plan_delete(const msg::view_ptr& view, const write_request& request) {

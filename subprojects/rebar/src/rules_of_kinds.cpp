@@ -45,6 +45,24 @@ std::vector<std::string> machine_warnings(const json::value& machine, const tran
   return out;
 }
 
+std::optional<std::string> machine_override_advice(std::string_view field, const json::value& sent,
+                                                   const json::value& machine) {
+  if (field == "Runnable")
+    return sent.IsTrue() ? "A change of bootenv clears it, so that no task runs in the old system. Reboot the "
+                           "machine unless its agent does, and the new system sets it"
+                         : "To hold a new machine, set Runnable in a second write";
+  const auto* position = json::member(machine, "CurrentTask");
+  if (field != "CurrentTask" || position == nullptr || !position->IsInt64() || !sent.IsInt64())
+    return "";
+  if (sent.GetInt64() == -1 && position->GetInt64() > 0)
+    return "That repeats only the tasks of the present bootenv. To run the whole workflow again, set CurrentTask "
+           "to 0, or use holdfast machines reinstall";
+  const auto is_start = [](const json::value& at) { return at.GetInt64() == 0 || at.GetInt64() == -1; };
+  if (is_start(sent) && is_start(*position))
+    return std::nullopt;
+  return "";
+}
+
 /// An agent runs no task while its machine is not Available, although only booting needs the contents of an ISO.
 bool keeps_running(const json::value& machine, std::string_view kind, std::string_view name,
                    const transaction_draft& draft) {
@@ -90,7 +108,8 @@ rules_table special_rules() {
         .audit = hardware_address_defects,
         .tolerates = keeps_running,
         .deleting = forget_machine,
-        .actions = {"updateTaskList", "token", "whoami"}}},
+        .actions = {"updateTaskList", "token", "whoami"},
+        .override_advice = machine_override_advice}},
       {"params", {.written = seal_existing_values, .defects = param_defects, .warnings = param_warnings}},
       {"plugins", {.complete = note_idle_plugin, .defects = plugin_defects}},
       {"reservations",

@@ -134,7 +134,7 @@ bool named(const rapidjson::Value& name, std::string_view wanted) {
          std::memcmp(name.GetString(), wanted.data(), wanted.size()) == 0;
 }
 
-void drop_shadowed_members(rapidjson::Value& object) {
+void drop_shadowed_members(rapidjson::Value& object, std::optional<std::string>* repeated_name) {
   const std::size_t size = object.MemberCount();
   if (size < 2)
     return;
@@ -165,6 +165,10 @@ void drop_shadowed_members(rapidjson::Value& object) {
   }
   if (different == size)
     return;
+  if (repeated_name != nullptr && !*repeated_name) {
+    const auto& name = object.MemberBegin()[std::find(keep.begin(), keep.end(), false) - keep.begin()].name;
+    repeated_name->emplace(name.GetString(), name.GetStringLength());
+  }
   std::size_t kept = 0;
   std::size_t at = 0;
   for (auto m = object.MemberBegin(); m != object.MemberEnd(); ++m, ++at) {
@@ -179,24 +183,25 @@ void drop_shadowed_members(rapidjson::Value& object) {
   object.EraseMember(object.MemberBegin() + static_cast<std::ptrdiff_t>(kept), object.MemberEnd());
 }
 
-void drop_all_shadowed(rapidjson::Value& v) {
+void drop_all_shadowed(rapidjson::Value& v, std::optional<std::string>* repeated) {
   if (v.IsObject()) {
-    drop_shadowed_members(v);
+    drop_shadowed_members(v, repeated);
     for (auto m = v.MemberBegin(); m != v.MemberEnd(); ++m)
-      drop_all_shadowed(m->value);
+      drop_all_shadowed(m->value, repeated);
   } else if (v.IsArray()) {
     for (auto& item : v.GetArray())
-      drop_all_shadowed(item);
+      drop_all_shadowed(item, repeated);
   }
 }
 
 } // namespace
 
-std::optional<json_error> read_json(std::string_view text, unsigned max_depth, rapidjson::Document& out) {
+std::optional<json_error> read_json(std::string_view text, unsigned max_depth, rapidjson::Document& out,
+                                    std::optional<std::string>* repeated) {
   bounded_source source{text, max_depth, {}};
   out.Populate(source);
   if (!source.error)
-    drop_all_shadowed(out);
+    drop_all_shadowed(out, repeated);
   return std::move(source.error);
 }
 

@@ -70,14 +70,15 @@ rapidjson::SizeType narrow(std::size_t n) {
 
 } // namespace
 
-msg::result<document> parse(std::string_view text, const limits& bounds, allocator* memory) {
+msg::result<document> parse(std::string_view text, const limits& bounds, allocator* memory,
+                            std::optional<std::string>* repeated) {
   if (text.size() > bounds.bytes)
     return msg::failure("JSON is longer than " + std::to_string(bounds.bytes) + " bytes");
   constexpr std::size_t bytes_a_unit = 8; // one long string is a single event
   msg::work_meter::spend(text.size() / bytes_a_unit);
   static rapidjson::CrtAllocator heap; // has no state; without it each document allocates one
   document out(memory, usual_text, &heap);
-  if (const auto error = msg::read_json(text, bounds.depth, out))
+  if (const auto error = msg::read_json(text, bounds.depth, out, repeated))
     return msg::failure(
         error->too_deep ? "JSON is nested deeper than " + std::to_string(bounds.depth) + " levels"
                         : "invalid JSON at offset " + std::to_string(error->offset) + ": " + error->cause);

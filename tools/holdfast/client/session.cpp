@@ -316,7 +316,7 @@ reply session::reach_once(const request& what, const sender& send) {
         if (settings_.looks && only_reads(what) && answer.status == http_status::service_unavailable &&
             !(address == home_ && may_use_local_token() && is_joining(settings_.base_root)))
           throw no_answer{error_text(answer), false}; // it is starting: another member can tell more
-        after_answer(address, answer);
+        after_answer(address, what, answer);
         return answer;
       } catch (const no_answer& lost) {
         if (refused_ && address == home_) {
@@ -415,7 +415,7 @@ reply session::send_body(request what, body_source body) {
   const std::string address = asked_ = endpoint_;
   what.asks_first = honours_keys_;
   reply answer = how_->upload(address, what, body);
-  after_answer(address, answer);
+  after_answer(address, what, answer);
   return answer;
 }
 

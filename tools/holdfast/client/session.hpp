@@ -121,7 +121,7 @@ private:
   [[nodiscard]] bool renew_local_token();
   reply reach_once(const request& what, const sender& send);
   [[nodiscard]] std::vector<std::string> addresses(const request& what) const;
-  void after_answer(const std::string& address, const reply& answer);
+  void after_answer(const std::string& address, const request& what, const reply& answer);
   void meet(const std::string& shown);
   void ask_members(const std::string& shown);
   void learn(const std::string& shown, const value& peers);

@@ -100,11 +100,12 @@ socket_target session::socket_to(const std::string& endpoint, const std::string&
   return {endpoint, std::move(what), settings_.insecure ? "" : settings_.ca_file, std::move(says)};
 }
 
-void session::after_answer(const std::string& address, const reply& answer) {
+void session::after_answer(const std::string& address, const request& what, const reply& answer) {
   answered_ = true;
   constexpr std::string_view warning_start = "299 - \"";
   for (const auto& [name, text] : answer.headers)
-    if (name == "warning" && text.starts_with(warning_start))
+    if (name == "warning" && text.starts_with(warning_start) &&
+        (what.reports_overrides || !text.substr(warning_start.size()).starts_with(msg::override_warning_start)))
       settings_.person.tell(
           "warning: " + printable(text.substr(warning_start.size(), text.size() - warning_start.size() - 1)));
   honours_keys_ = answer.header("server").rfind("holdfast", 0) == 0;

@@ -40,6 +40,8 @@ struct request {
   std::chrono::milliseconds limit{0};
   /// For perform(): set once an attempt may have reached a server that did not respond. Outlives the request.
   bool* unanswered = nullptr;
+  /// Whether to print the warnings that a field was stored with another value. False where the command chose the values.
+  bool reports_overrides = true;
 };
 
 struct reply {

@@ -100,7 +100,12 @@ void reinstall(const reinstall_words& given, context& c) {
   // The agent reboots once for each value, so a second reinstall reaches a machine that has booted its disk instead.
   add("add", "/Meta/holdfast~1reinstall", json::quoted(std::to_string(msg::wall_ms())));
   try {
-    c.print(c.server().send("PATCH", join("machines", text(machine, "Uuid")), msg::json_list(steps)));
+    request what;
+    what.method = "PATCH";
+    what.path = join("machines", text(machine, "Uuid"));
+    what.body = msg::json_list(steps);
+    what.reports_overrides = false;
+    c.print(parse_json(c.server().call(std::move(what)).body, "the response"));
   } catch (const failure& error) {
     if (std::string_view(error.what()).find("Test op failed") == std::string_view::npos)
       throw;

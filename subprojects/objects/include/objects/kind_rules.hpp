@@ -79,6 +79,11 @@ struct kind_rules {
 
   /// What roles and tokens may allow for this kind, beyond what all kinds have (objects/scopes.hpp).
   std::vector<std::string_view> actions = {};
+
+  /// For the warning that a field is stored with another value than was sent: what the client can do, or an empty
+  /// text. Nothing if both values mean the same.
+  std::optional<std::string> (*override_advice)(std::string_view field, const json::value& sent,
+                                                const json::value& stored_object) = nullptr;
 };
 
 } // namespace holdfast::api

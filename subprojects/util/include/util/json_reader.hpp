@@ -16,7 +16,9 @@ struct json_error {
 };
 
 /// Reads RFC 8259 with exact numbers and validated UTF-8. Of members with the same name the last one counts, as in Go.
+/// `repeated` gets one such name.
 [[nodiscard]] std::optional<json_error> read_json(std::string_view text, unsigned max_depth,
-                                                  rapidjson::Document& out);
+                                                  rapidjson::Document& out,
+                                                  std::optional<std::string>* repeated = nullptr);
 
 } // namespace holdfast::msg

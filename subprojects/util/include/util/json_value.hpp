@@ -9,6 +9,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -40,8 +41,10 @@ struct limits {
 /// Parses one JSON text (RFC 8259, UTF-8 checked), or says why not. Of members with the same name the last
 /// one counts, as in Go. The tree lives in `memory`, which then outlives it, or in memory of its own. That
 /// stays a small multiple of `limits.bytes`; no recursion, so depth costs no stack.
+/// `repeated` gets a name that one object has twice.
 [[nodiscard]] msg::result<document> parse(std::string_view text, const limits& bounds = {},
-                                          allocator* memory = nullptr);
+                                          allocator* memory = nullptr,
+                                          std::optional<std::string>* repeated = nullptr);
 
 /// Compact text.
 [[nodiscard]] std::string compact(const value& v);
