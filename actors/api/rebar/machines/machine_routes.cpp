@@ -11,6 +11,7 @@
 #include "rebar/grants/assignments.hpp"
 #include "rebar/machines/machine_match.hpp"
 #include "rebar/machines/pool_moves.hpp"
+#include "rebar/machines/pool_request.hpp"
 #include "rebar/tokens/machine_tokens.hpp"
 
 #include <boost/asio/use_awaitable.hpp>
@@ -31,21 +32,6 @@ std::string pool_asked(const request_context& ctx) {
   if (ctx.who->hidden("pools", ctx.param("key")))
     throw api_error(not_found(ctx.head().method_name, "pools", ctx.param("key")));
   return std::string(ctx.param("key"));
-}
-
-bool is_text_list(const json::value& v) {
-  return v.IsArray() && std::all_of(v.Begin(), v.End(), [](const json::value& one) { return one.IsString(); });
-}
-
-json::document read_pool_wishes(const std::string& body) {
-  auto wishes = json::parse(body.empty() ? std::string_view("{}") : body);
-  if (!wishes || !wishes->IsObject())
-    throw api_error(undecodable("POST", wishes ? "the body must be an object" : wishes.error()));
-  // A list that is passed over for its type would move other machines than those that were meant.
-  for (const char* name : {"pool/machine-list", "pool/filter"})
-    if (const auto* list = json::member(*wishes, name); list && !list->IsNull() && !is_text_list(*list))
-      throw api_error(undecodable("POST", std::string(name) + " must be a list of strings"));
-  return std::move(*wishes);
 }
 
 std::chrono::nanoseconds wished_wait(const json::value& wishes) {
@@ -87,10 +73,13 @@ awaitable<void> await_workflows(request_context& ctx, http_response& answer, std
 awaitable<http_response> move_machines(request_context& ctx, pool_move move) {
   const auto body = co_await ctx.json_body(longest_machine_wish);
   pool_order order{move, pool_asked(ctx), std::string(ctx.head().query_value("source-pool").value_or(""))};
-  auto read = [&body] { return read_pool_wishes(body); };
+  std::vector<std::string> warnings;
+  auto read = [&] { return read_pool_request(body, warnings); };
   order.wishes = co_await ctx.made(std::move(read));
   const auto wait = wished_wait(order.wishes);
   auto answer = co_await run_pool_move(ctx, order);
+  for (const auto& warning : warnings)
+    add_warning(answer, warning);
   if (answer.status == http_status::ok)
     co_await await_workflows(ctx, answer, wait);
   co_return answer;

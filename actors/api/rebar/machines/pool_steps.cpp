@@ -45,6 +45,8 @@ boost::asio::awaitable<net::http_response> run_pool_move(request_context& ctx, p
   if (response.status != pool_move_continues)
     co_return response;
   auto moved = response.body;
+  auto warnings = response.headers; // only the first step checks the filters
+  std::erase_if(warnings, [](const auto& header) { return header.first != "Warning"; });
   // A forwarding member waits two minutes for the response, so subscribers cannot have all of that time.
   const auto paced_until = runtime::clock::now() + std::chrono::seconds(45);
   try {
@@ -74,6 +76,7 @@ boost::asio::awaitable<net::http_response> run_pool_move(request_context& ctx, p
   if (response.status != http_status::ok) // with an idempotency key, a refusal is stored and returned
     throw interrupted_move(order, response.status, json::texts_at(*json::parse(response.body), "Messages"));
   response.body = std::move(moved);
+  response.headers.insert(response.headers.end(), warnings.begin(), warnings.end());
   co_return response;
 }
 

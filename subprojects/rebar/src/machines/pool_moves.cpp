@@ -150,6 +150,26 @@ private:
       refuse("Filter not found: " + name + ". Check its spelling, or write Params." + name +
                  ". Nothing was changed",
              http_status::not_acceptable);
+    else if ((name.starts_with("Params.") || name.starts_with("Meta.")) && is_unused_name(alone->filters.front()))
+      warnings_.push_back("no machine in the pool " + from_ + " has " + name +
+                          ", so its filter does not tell them apart. Check its spelling");
+  }
+
+  /// A param that is defined, or that any object has, is spelled correctly.
+  [[nodiscard]] bool is_unused_name(filter one) const {
+    one.may_be_misspelled = true;
+    if (one.field.empty())
+      return names_nothing(one, draft_.base());
+    const auto compared = filtered_parts({&one, 1});
+    bool unused = true;
+    machines_in_pool(from_).each_key(draft_.base(), "", [&](std::string_view key) {
+      json::small_memory trees;
+      bool is_field = false;
+      const auto record = may_use_machine(*request_.asker, "list", key) ? stored(key) : nullptr;
+      unused = !record || param_or_field(one, compared.parse(*record, &trees.get()), is_field) == nullptr;
+      return unused;
+    });
+    return unused;
   }
 
   [[nodiscard]] std::vector<filter> wished_filters() {
