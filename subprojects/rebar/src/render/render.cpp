@@ -62,7 +62,9 @@ std::string render_content(session& scope, std::string_view name, std::string_vi
   const auto out =
       render_source(scope, name, scope.converts_includes ? as_unix_text(source) : std::string(source));
   const bool has_crlf = source.starts_with("{{") && source.substr(0, source.find('\n')).ends_with('\r');
-  return is_damaged_script(has_crlf ? out.substr(0, out.find('\n')) + '\r' : out) ? as_unix_text(out) : out;
+  if (is_damaged_script(has_crlf ? out.substr(0, out.find('\n')) + '\r' : out))
+    return as_unix_text(out);
+  return is_hidden_by_mark(out, scope.boot_path()) ? std::string(without_mark(out)) : out;
 }
 
 /// A misspelled key of a map must not become the file name `<no value>`.

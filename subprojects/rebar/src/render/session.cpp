@@ -96,7 +96,9 @@ gt::template_ptr session::find_template(std::string_view name) {
     const auto source = json::text_at(*stored, "Contents");
     const bool converts =
         converts_includes || is_damaged_script(source) || name.ends_with(".sh") || name.ends_with(".sh.tmpl");
-    return converts ? parse(name, as_unix_text(source)) : parse(name, source);
+    if (converts)
+      return parse(name, as_unix_text(source));
+    return parse(name, is_hidden_by_mark(source, boot_path()) ? without_mark(source) : source);
   }
   if (entry != entries.end())
     return parse_entry(*entry);

@@ -1,6 +1,7 @@
 #include "rebar/render/text_forms.hpp"
 
 #include "util/json_value.hpp"
+#include "util/values.hpp"
 
 #include <re2/re2.h>
 #include <yaml.h>
@@ -150,9 +151,29 @@ bool is_damaged_script(std::string_view text) {
          line.find("pwsh") == std::string_view::npos && line.find("powershell") == std::string_view::npos;
 }
 
+bool is_hidden_by_mark(std::string_view text, std::string_view boot_path) {
+  constexpr std::string_view signatures[] = {
+      "#cloud-", "#include", "#part-handler", "## template:", "Content-Type: multipart/", "#_preseed_"};
+  // Windows needs the mark to read these as UTF-8, and XML allows it.
+  constexpr std::string_view windows_endings[] = {".ps1", ".psm1", ".psd1", ".xml", ".ini", ".inf",
+                                                  ".reg", ".vbs",  ".cmd",  ".bat", ".csv", ".txt"};
+  if (!text.starts_with(byte_order_mark))
+    return false;
+  text = without_mark(text);
+  const auto path = util::to_lower(boot_path);
+  // A #! line that still has its mark is PowerShell's.
+  return std::ranges::any_of(signatures, [text](auto start) { return text.starts_with(start); }) ||
+         (!path.empty() && !text.starts_with("#!") && !text.starts_with("<?xml") &&
+          std::ranges::none_of(windows_endings, [&path](auto ending) { return path.ends_with(ending); }));
+}
+
+std::string_view without_mark(std::string_view text) {
+  return text.substr(text.starts_with(byte_order_mark) ? byte_order_mark.size() : 0);
+}
+
 std::string as_unix_text(std::string_view text) {
   std::string out;
-  for (const char c : text.substr(text.starts_with(byte_order_mark) ? byte_order_mark.size() : 0)) {
+  for (const char c : without_mark(text)) {
     if (c == '\n' && out.ends_with('\r'))
       out.pop_back();
     out += c;

@@ -64,6 +64,10 @@ public:
   [[noreturn]] void forbid(std::string cause);
   [[nodiscard]] bool forbidden() const { return forbidden_; }
   [[nodiscard]] bool used_placeholders() const { return used_placeholders_; }
+  /// `path`, if the boot port serves the file.
+  [[nodiscard]] std::string_view boot_path() const {
+    return owner().prefix == "bootenvs" ? std::string_view(path) : std::string_view();
+  }
 
   /// The value of dot.
   gt::value root;

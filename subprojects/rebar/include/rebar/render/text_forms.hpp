@@ -24,6 +24,10 @@ struct url_parts {
 /// Whether the text is a script whose `#!` line cannot work, because a byte order mark precedes it or CRLF ends it. False for
 /// PowerShell, which needs the mark and whose signatures cover the line ends.
 [[nodiscard]] bool is_damaged_script(std::string_view text);
+/// Whether a byte order mark would keep the reader of a rendered file from recognizing its first line. `boot_path` is
+/// empty for a task's file, whose reader is unknown unless the text says that it is for cloud-init or an installer.
+[[nodiscard]] bool is_hidden_by_mark(std::string_view text, std::string_view boot_path);
+[[nodiscard]] std::string_view without_mark(std::string_view text);
 /// Without a byte order mark, and with LF for CRLF.
 [[nodiscard]] std::string as_unix_text(std::string_view text);
 
