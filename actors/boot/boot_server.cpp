@@ -408,6 +408,14 @@ runtime::task boot_server::serve(exchange_ptr exchange, bool encrypted) {
       content = co_await content_of(exchange, path, nullptr);
     if (path == entry_path || (path == "/default.ipxe" && std::holds_alternative<std::monostate>(content)))
       content = co_await entry_script(exchange);
+    // Tasks probe for a repository in this way. GET would be expected to list the directory.
+    if (head.method == net::http_method::head && head.path.ends_with('/') &&
+        std::holds_alternative<std::monostate>(content)) {
+      lookup find = [this, &path](const msg::view_ptr& view) {
+        return locator().locate_directory(view, path);
+      };
+      content = co_await content_of(exchange, path, std::move(find));
+    }
   }
   if (const auto* file = std::get_if<msg::file_record>(&content))
     co_return co_await send_stored(exchange, *file, encrypted);

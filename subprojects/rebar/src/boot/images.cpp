@@ -230,6 +230,24 @@ std::optional<msg::file_record> find_unpacked(const transaction_draft& store, co
   return text ? msg::parse_file_record(*text) : std::nullopt;
 }
 
+bool has_unpacked_directory(const transaction_draft& store, const iso_status& iso, std::string_view path) {
+  const auto digest = to_string(iso.content.id);
+  const auto has_files_below = [&](const std::string& inner) {
+    const auto start = unpacked_directory_of(digest) + inner;
+    bool found = false;
+    store.base().scan(msg::isos_prefix, start, [&](std::string_view key, const msg::object_ref&) {
+      found = key.starts_with(start);
+      return false;
+    });
+    return found;
+  };
+  const auto inner = std::string(path.substr(1));
+  if (has_files_below(inner))
+    return true;
+  const auto layout = json::parse(store.get(layouts_prefix, digest).value_or(""));
+  return layout && has_files_below(stored_path(*layout, inner));
+}
+
 std::vector<std::vector<needed_file>> boot_env_files(const json::value& env) {
   std::vector<std::vector<needed_file>> sets;
   auto images = images_of(env);

@@ -218,6 +218,18 @@ boot_location boot_locator::locate(const msg::view_ptr& view, const std::string&
   return stored;
 }
 
+boot_location boot_locator::locate_directory(const msg::view_ptr& view, const std::string& path) {
+  advance(view);
+  const transaction_draft store(view_);
+  const auto directory = path + '/';
+  for (auto end = directory.size(); end != 0 && (end = directory.rfind('/', end - 1)) != std::string::npos;)
+    for (auto [at, last] = images_.equal_range(std::string_view(directory).substr(0, end)); at != last; ++at)
+      if (const auto iso = status_of_iso(store, at->second);
+          iso.state == iso_state::unpacked && has_unpacked_directory(store, iso, directory.substr(end)))
+        return msg::file_record();
+  return {};
+}
+
 boot_location boot_locator::script_for(const msg::view_ptr& view, const std::string& mac,
                                        const std::string& ip, const boot_client& client) {
   constexpr std::size_t most_reports = 16'384;

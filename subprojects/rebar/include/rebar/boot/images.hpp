@@ -60,6 +60,9 @@ struct iso_status {
 [[nodiscard]] std::string unpacked_directory_of(std::string_view sha256);
 [[nodiscard]] std::optional<msg::file_record> find_unpacked(const transaction_draft& store,
                                                             const iso_status& iso, std::string_view path);
+/// `path` begins and ends with a slash. A directory without files does not count, because it is not stored.
+[[nodiscard]] bool has_unpacked_directory(const transaction_draft& store, const iso_status& iso,
+                                          std::string_view path);
 
 /// kind_rules::files. An ISO that is not unpacked yet counts as usable, because requests for it wait.
 /// Requirement: API-22.

@@ -37,6 +37,8 @@ public:
   /// Throws api_error: 409 if the path is ambiguous, and 404 if it would be in an ISO that is not usable.
   [[nodiscard]] boot_location locate(const msg::view_ptr& view, const std::string& path,
                                      const boot_client& client);
+  /// An empty file if `path` is a directory of an unpacked ISO.
+  [[nodiscard]] boot_location locate_directory(const msg::view_ptr& view, const std::string& path);
   /// The iPXE script for the client with these addresses. Throws api_error 409.
   [[nodiscard]] boot_location script_for(const msg::view_ptr& view, const std::string& mac,
                                          const std::string& ip, const boot_client& client);
