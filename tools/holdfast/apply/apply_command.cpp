@@ -60,6 +60,8 @@ std::string item_json(const apply_item& item, const apply_options& options) {
   for (const auto& one : item.effects) {
     msg::json_object change;
     change.text("Field", one.name());
+    if (one.is_removal())
+      change.flag("Removed", true);
     if (options.diff)
       change.raw("Old", shown_value(one, one.before)).raw("New", shown_value(one, one.after));
     if (item.result == apply_result::updated || item.result == apply_result::partial)
@@ -91,8 +93,14 @@ void report_item(context& c, apply_item& item, const apply_options& options) {
   }
   for (const auto& warning : item.warnings)
     c.warnings()(item.declared.label() + ": " + warning);
-  if (!prints_document(c))
-    *c.out << item_text(item, options) << std::flush; // so that an interrupted run has said what it did
+  if (prints_document(c))
+    return;
+  *c.out << item_text(item, options) << std::flush; // so that an interrupted run has said what it did
+  // Scripts read the line on standard output, which names a removed key like a changed one.
+  for (const auto& one : item.effects)
+    if (one.is_removal() && (item.result == apply_result::updated || item.result == apply_result::partial))
+      c.config.person.tell(printable(fmt::format("{}: {} {} removed", item.declared.label(), one.name(),
+                                                 options.dry_run ? "would be" : "was")));
 }
 
 void report_run(context& c, const std::vector<apply_item>& items, const apply_options& options,

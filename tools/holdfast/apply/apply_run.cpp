@@ -1,9 +1,11 @@
 #include "tools/holdfast/apply/apply_run.hpp"
 
 #include "crypto/sealed_value.hpp"
+#include "tools/holdfast/client/output.hpp"
 #include "util/http_status.hpp"
 #include "util/json_text.hpp"
 #include "util/limit_values.hpp"
+#include "util/override_warning.hpp"
 
 #include <fmt/format.h>
 
@@ -105,12 +107,18 @@ void take_prediction(apply_item& item, const value& result) {
   note_availability(item, *body);
   item.write_warnings.clear();
   for (const auto& warning : json::array_at(result, "Warnings"))
-    item.write_warnings.emplace_back(json::text(warning));
+    if (!json::text(warning).starts_with(msg::override_warning_start)) // write() makes a second attempt
+      item.write_warnings.emplace_back(json::text(warning));
   if (item.result != apply_result::updated)
     return;
   item.effects = effective_changes(item.planned, *body);
   if (item.effects.empty())
     item.result = apply_result::unchanged;
+}
+
+/// The server fills in such a field.
+bool is_unset_text(std::string_view json) {
+  return json == R"("")" || json == "0" || json == "[]" || json == "{}";
 }
 
 bool lost_to_other_writer(const reply& response) {
@@ -156,6 +164,23 @@ void apply_run::prepare(declared_object& declared) {
         (traits.secure && traits.type == param_traits::wanted::any))
       given.CopyFrom(*written, declared.fields.GetAllocator());
   }
+}
+
+void apply_run::review(apply_item& item) {
+  auto& declared = item.declared;
+  const auto* params = json::object_at(declared.fields, "Params");
+  std::erase_if(declared.doubts, [params](const value_doubt& one) {
+    const auto* given =
+        params != nullptr && !one.place.param.empty() ? json::member(*params, one.place.param) : nullptr;
+    return one.why == value_doubt::cause::changed_text && given != nullptr &&
+           given->IsString(); // by prepare()
+  });
+  const auto is_readable_by_all = [this](const std::string& param) {
+    const auto& known = definition(param);
+    return known.readable && !json::flag_at(known.object, "Secure");
+  };
+  report_doubts(declared.doubts, {.text = "", .source = declared.file, .shows_param = is_readable_by_all},
+                null_effect::stored, [&item](const std::string& text) { item.warnings.push_back(text); });
 }
 
 stored_object apply_run::fetch(const declared_object& declared) {
@@ -212,6 +237,7 @@ field_changes apply_run::changes_of(const declared_object& declared, const value
 
 void apply_run::compare(apply_item& item) {
   prepare(item.declared);
+  review(item);
   item.seen = fetch(item.declared);
   std::vector<std::string> kept;
   item.planned = changes_of(item.declared, item.seen.readable, &kept);
@@ -227,6 +253,10 @@ void apply_run::compare(apply_item& item) {
         fmt::format("kept {}, which the machine's workflow or jobs have set. Remove these "
                     "fields from the file, or set them with --force",
                     fmt::join(kept, ", ")));
+  for (const auto& one : item.planned)
+    if (one.before && one.after == R"("")" && (one.secret || is_secret_name(one.name())))
+      item.warnings.push_back("an empty string replaces the secret in " + one.name() +
+                              "; check that its value was filled in");
   for (const auto& one : item.planned)
     if (one.needs_sealing && one.before && is_sealed_value(parse_json(*one.before, "a value")))
       item.warnings.push_back(
@@ -299,6 +329,7 @@ std::string apply_run::check(std::vector<apply_item>& items) {
 reply apply_run::send(request what) {
   bool unanswered = false;
   what.unanswered = &unanswered;
+  what.reports_overrides = false; // write() compares the result with the file
   reply response;
   try {
     response = server_.call_any(std::move(what));
@@ -399,6 +430,10 @@ void apply_run::write(apply_item& item) {
       result = update(item.declared, {}, rest);
       if (!creates)
         item.effects = effective_changes(sent, result);
+      for (const auto& one : changes_of(item.declared, result))
+        if (!one.needs_sealing && one.after && !is_unset_text(*one.after))
+          item.warnings.push_back("the server stored " + one.name() +
+                                  " with another value than the file has");
     }
     note_availability(item, result);
   } catch (const unknown_outcome& error) {

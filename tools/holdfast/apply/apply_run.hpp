@@ -51,6 +51,8 @@ private:
 
   param_definition& definition(const std::string& param);
   void prepare(declared_object& declared);
+  /// Warns of the values that prepare() has not left as they were written.
+  void review(apply_item& item);
   void compare(apply_item& item);
   [[nodiscard]] stored_object fetch(const declared_object& declared);
   [[nodiscard]] field_changes changes_of(const declared_object& declared, const value& stored,

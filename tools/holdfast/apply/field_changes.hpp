@@ -16,6 +16,7 @@ struct field_change {
   bool secret = false; ///< the values must not be printed
 
   [[nodiscard]] std::string name() const { return key ? field + '.' + *key : field; }
+  [[nodiscard]] bool is_removal() const { return key && before && !after; }
 };
 using field_changes = std::vector<field_change>;
 

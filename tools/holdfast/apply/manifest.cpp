@@ -95,9 +95,14 @@ void normalize_fields(declared_object& object) {
       given = stored != nullptr ? std::move(*stored) : value();
 }
 
-declared_object declare_object(listed_object listed, const settings& config) {
-  declared_object out{&kind_named(listed.kind, listed.place), "", std::move(listed.place),
-                      std::move(listed.object), std::move(listed.written_params)};
+declared_object declare_object(listed_object listed, const std::string& file, const settings& config) {
+  declared_object out{&kind_named(listed.kind, listed.place),
+                      "",
+                      std::move(listed.place),
+                      std::move(listed.object),
+                      std::move(listed.written_params),
+                      std::move(listed.doubts),
+                      file};
   const auto erase = [&out](std::string_view name) {
     out.fields.EraseMember(string_value(name, out.fields.GetAllocator()));
   };
@@ -181,11 +186,11 @@ std::vector<declared_object> read_manifests(const std::vector<std::string>& argu
         throw failure{file.find_first_of(":{\n") == std::string::npos
                           ? "cannot read " + file + ": there is no such file"
                           : "an argument is no file, directory or -. Give objects on standard input"};
-      auto listed = parse_object_list(input, resolve, warn);
+      auto listed = parse_object_list(input, resolve);
       if (listed.empty())
         warn(input.source + " has no objects");
       for (auto& one : listed)
-        objects.push_back(declare_object(std::move(one), config));
+        objects.push_back(declare_object(std::move(one), input.source, config));
     }
   }
   if (objects.empty())

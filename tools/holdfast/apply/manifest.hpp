@@ -2,6 +2,7 @@
 #pragma once
 
 #include "tools/holdfast/client/settings.hpp"
+#include "tools/holdfast/input/value_review.hpp"
 
 namespace holdfast::cli {
 
@@ -18,7 +19,9 @@ struct declared_object {
   /// Only those that the file sets, in the form in which the server stores them. Null is an empty field that the server
   /// omits. In Params and Meta, it removes the key, or all keys.
   document fields;
-  document written_params; ///< Params with every YAML scalar as a string
+  document written_params; ///< as in listed_object
+  std::vector<value_doubt> doubts;
+  std::string file;
 
   [[nodiscard]] std::string label() const { return std::string(kind->prefix) + '/' + name; }
 };

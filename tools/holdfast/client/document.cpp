@@ -1,7 +1,7 @@
 #include "tools/holdfast/client/document.hpp"
 
-#include "tools/holdfast/input/type_choice.hpp"
 #include "tools/holdfast/input/source_file.hpp"
+#include "tools/holdfast/input/value_review.hpp"
 #include "tools/holdfast/input/yaml_reader.hpp"
 #include "util/json_reader.hpp"
 #include "util/text_input.hpp"
@@ -119,12 +119,14 @@ bool names_document(std::string_view argument) {
          (name.ends_with(".json") || name.ends_with(".yaml") || name.ends_with(".yml"));
 }
 
-document parse_input(const input_text& input, const warning_sink& warn, bool* is_yaml,
+document parse_input(const input_text& input, const warning_sink& warn, written_document* written,
                      std::vector<std::size_t>* lines) {
   if (input.is_literal && names_document(input.text))
     throw failure{"cannot read " + input.text + ": there is no such file"};
   document parsed;
   const auto error = msg::read_json(input.text, deepest_json, parsed);
+  if (!error && written != nullptr)
+    *written = written_json(input.text);
   if (!error)
     return parsed;
   // YAML also reads JSON with a trailing comma, but it must not turn a comment or a typing error into a string.
@@ -132,15 +134,13 @@ document parse_input(const input_text& input, const warning_sink& warn, bool* is
       looks_like_json(input.text) && !input.source.ends_with(".yaml") && !input.source.ends_with(".yml");
   try {
     parsed = read_yaml(input.text, input.source, meant_as_json ? yaml_scalars::json : yaml_scalars::typed, warn,
-                       lines);
+                       lines, written);
   } catch (const failure&) {
     if (!meant_as_json)
       throw;
     throw failure{util::locate_offset(input.source, input.text, error->offset) +
                   ": invalid JSON: " + error->cause};
   }
-  if (is_yaml)
-    *is_yaml = true;
   return parsed;
 }
 
@@ -170,14 +170,16 @@ input_text read_input(const std::string& argument, value_types types) {
 }
 
 document read_argument(const std::string& argument, const warning_sink& warn, value_types types) {
-  const auto input = read_input(argument, types);
-  bool is_yaml = false;
-  auto parsed = require_collection(parse_input(input, warn, &is_yaml), input.source);
-  if (is_yaml) {
-    type_choice choice(input, parsed.GetAllocator());
-    choice.apply(parsed, reread_yaml(input, yaml_scalars::json_types), "");
-    choice.report(warn);
-  }
+  return parse_argument(read_input(argument, types), warn, warn);
+}
+
+document parse_argument(const input_text& input, const warning_sink& warn, const warning_sink& doubtful_yaml) {
+  written_document written;
+  auto parsed = require_collection(parse_input(input, doubtful_yaml, &written), input.source);
+  value_review review(written, input.types, parsed.GetAllocator());
+  review.read_map(parsed, written.shape, "", input.shows_param != nullptr);
+  report_repetition(written, input.source, warn);
+  report_doubts(review.take_doubts(), input, null_effect::stored, warn);
   return parsed;
 }
 

@@ -30,9 +30,9 @@ using warning_sink = std::function<void(const std::string&)>;
 inline constexpr auto& string_value = json::make_text;
 [[nodiscard]] std::string string_of(const value& string);
 
-/// The types of values that are not JSON. Releases 0.2.0 and 0.3.0 differ in them.
+/// The types of values that are not JSON.
 enum class value_types {
-  unset, ///< as `yaml`, with a warning wherever `json` would give another value
+  unset, ///< as `yaml`, with a warning for each value that does not print as it was written
   yaml,  ///< --as-yaml: YAML 1.1, as in drpcli and 0.3.0
   json,  ///< --as-json: whatever is not JSON is a string, as in 0.2.0
 };
@@ -43,7 +43,11 @@ struct input_text {
   std::string source;      ///< for errors
   bool is_literal = false; ///< the argument names neither a file nor standard input
   value_types types = value_types::unset;
+  /// Whether a warning may show the value of that param. Empty: it may show none.
+  std::function<bool(const std::string& param)> shows_param{};
 };
+
+struct written_document;
 
 /// `-` is standard input, and the name of a regular file or a pipe is its content.
 [[nodiscard]] input_text read_input(const std::string& argument, value_types types = value_types::unset);
@@ -52,10 +56,11 @@ struct input_text {
 /// Whether the text starts as JSON does, with a bracket and a double quote.
 [[nodiscard]] bool looks_like_json(std::string_view text);
 
-/// Any JSON or YAML value, with the types of YAML whatever `input.types` says. `is_yaml` reports that it was not JSON.
+/// Any JSON or YAML value, with the types of YAML whatever `input.types` says. `written` gets its spelling.
 /// `lines` applies to YAML, as in read_yaml().
 [[nodiscard]] document parse_input(const input_text& input, const warning_sink& warn,
-                                   bool* is_yaml = nullptr, std::vector<std::size_t>* lines = nullptr);
+                                   written_document* written = nullptr,
+                                   std::vector<std::size_t>* lines = nullptr);
 
 /// Parses JSON; `where` names the source in the error text.
 [[nodiscard]] document parse_json(std::string_view text, std::string_view where);
@@ -68,6 +73,10 @@ struct input_text {
 /// text itself. The content may be JSON or YAML (contract §9).
 [[nodiscard]] document read_argument(const std::string& argument, const warning_sink& warn = {},
                                      value_types types = value_types::unset);
+/// The same for an input that has been read. `doubtful_yaml` is the sink of parse_input(). With `input.shows_param`, the
+/// input is a map of params.
+[[nodiscard]] document parse_argument(const input_text& input, const warning_sink& warn,
+                                      const warning_sink& doubtful_yaml);
 
 /// The bytes behind an argument that is a file name or `-`.
 [[nodiscard]] std::string read_bytes(const std::string& path);

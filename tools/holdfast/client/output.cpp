@@ -93,13 +93,18 @@ grid make_grid(const value& v, const output_options& options) {
 
 /// The Token of a lease or reservation is a MAC address, and a Key is private only next to a certificate.
 bool is_secret_field(const value& object, const std::string& name) {
-  const auto lower = util::to_lower(name); // params have names such as ipmi/password
-  return lower.ends_with("secret") || lower.ends_with("password") || lower.ends_with("password-hash") ||
-         name == "PasswordHash" || (lower.ends_with("token") && !object.HasMember("Addr")) ||
-         (name == "Key" && (object.HasMember("Cert") || object.HasMember("Data")));
+  if (name == "Key")
+    return object.HasMember("Cert") || object.HasMember("Data");
+  return is_secret_name(name) && !(util::to_lower(name).ends_with("token") && object.HasMember("Addr"));
 }
 
 } // namespace
+
+bool is_secret_name(const std::string& name) {
+  const auto lower = util::to_lower(name); // params have names such as ipmi/password
+  return lower.ends_with("secret") || lower.ends_with("password") || lower.ends_with("password-hash") ||
+         name == "PasswordHash" || lower.ends_with("token");
+}
 
 const value* find_field(const value& row, const std::string& name) {
   if (!row.IsObject())

@@ -31,6 +31,9 @@ void check_format(const std::string& format);
 /// Masks the secrets at any depth, except those that `options` ask for. `path` leads to `v`, and ends in a dot.
 void hide_secrets(value& v, const output_options& options, const std::string& path = {});
 
+/// Whether a field or param of that name usually holds a secret.
+[[nodiscard]] bool is_secret_name(const std::string& name);
+
 /// The value a column name points at; dots go down into objects.
 [[nodiscard]] const value* find_field(const value& row, const std::string& name);
 

@@ -49,6 +49,8 @@ struct context {
   [[nodiscard]] std::ostream& prompts() const { return json_out != nullptr ? *err : *out; }
   /// Prints warnings on standard error.
   [[nodiscard]] warning_sink warnings() const;
+  /// read_input(), whose warnings may show the values of params that the server does not hold to be secure.
+  [[nodiscard]] input_text input_with_params(const std::string& argument);
   /// parse_object_input() of an argument.
   [[nodiscard]] document read_object(std::string_view kind, const std::string& argument) const;
 };

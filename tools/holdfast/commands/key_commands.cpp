@@ -255,7 +255,7 @@ void revoke_key(context& c, const key_arguments& given) {
 }
 
 void send_key_transaction(context& c, const key_arguments& given) {
-  auto transaction = read_argument(given.file);
+  auto transaction = parse_argument(read_input(given.file), c.warnings(), {});
   encode_transaction_values(transaction,
                             given.text_values     ? value_encoding::text
                             : given.base64_values ? value_encoding::base64
@@ -287,7 +287,7 @@ void export_keys(context& c, const key_arguments& given) {
 void import_key_file(context& c, const key_arguments& given) {
   std::map<std::string, key_entry> keys;
   try {
-    keys = parse_key_export(read_argument(given.file));
+    keys = parse_key_export(parse_argument(read_input(given.file), c.warnings(), {}));
   } catch (const failure& error) {
     throw failure{std::string(error.what()) + "\nNothing was imported"};
   }

@@ -232,7 +232,7 @@ void add_create(CLI::App& group, const object_kind& kind, context& c) {
   const std::string prefix = kind.prefix;
   const std::string key = kind.key ? kind.key : "";
   verb->callback([w, prefix, key, &c] {
-    const auto input = read_input(w->first, c.config.types);
+    const auto input = c.input_with_params(w->first);
     const bool is_name =
         !key.empty() && input.is_literal && !names_document(input.text) && !looks_like_json(input.text) &&
         input.text.find_first_of("{\n") == std::string::npos && input.text.find(": ") == std::string::npos;
@@ -251,8 +251,8 @@ void add_create(CLI::App& group, const object_kind& kind, context& c) {
   });
 }
 
-document read_changes(const context& c, const std::string& prefix, const std::string& argument) {
-  auto changes = parse_object_changes(prefix, read_input(argument, c.config.types), c.warnings());
+document read_changes(context& c, const std::string& prefix, const std::string& argument) {
+  auto changes = parse_object_changes(prefix, c.input_with_params(argument), c.warnings());
   if (c.config.nulls == null_meaning::keep)
     drop_null_fields(changes);
   return changes;
@@ -274,7 +274,13 @@ void add_update(CLI::App& group, const object_kind& kind, context& c) {
   const std::string prefix = kind.prefix;
   verb->callback([w, prefix, &c] {
     const document changes = read_changes(c, prefix, w->first);
-    c.print(edit_object(c, join(prefix, w->id), [&](document& object) { merge_changes(c, object, changes); }));
+    document unchanged;
+    const auto result = edit_object(c, join(prefix, w->id), [&](document& object) {
+      unchanged = unchanged_fields(prefix, object, changes);
+      merge_changes(c, object, changes);
+    });
+    report_overridden(unchanged, result, c.warnings());
+    c.print(result);
   });
 }
 
@@ -300,8 +306,10 @@ void add_patch(CLI::App& group, const object_kind& kind, context& c) {
     document after;
     after.CopyFrom(before, after.GetAllocator());
     merge_changes(c, after, changes);
-    c.print(c.server().send("PATCH", join(prefix, before[field].GetString()),
-                            to_compact(make_patch(before, after))));
+    const auto result =
+        c.server().send("PATCH", join(prefix, before[field].GetString()), to_compact(make_patch(before, after)));
+    report_overridden(unchanged_fields(prefix, before, changes), result, c.warnings());
+    c.print(result);
   });
 }
 

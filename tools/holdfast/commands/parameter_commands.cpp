@@ -55,7 +55,7 @@ void add_params_verb(CLI::App& group, const std::string& prefix, context& c) {
       c.print(c.server().get(path, shape(*w)));
     else
       c.print(send_guarded(c, "POST", join(prefix, w->id), "params",
-                           to_compact(read_argument(w->json, c.warnings(), c.config.types))));
+                           to_compact(parse_argument(c.input_with_params(w->json), c.warnings(), c.warnings()))));
   });
 }
 
@@ -80,7 +80,9 @@ document value_to_send(context& c, const std::string& prefix, const param_words&
   const reply param = c.server().call_any(std::move(look));
   if (http_status::is_server_error(param.status))
     throw failure{error_text(param)};
-  const auto traits = traits_of(parse_json(param.status == http_status::ok ? param.body : "{}", "the response"));
+  auto traits = traits_of(parse_json(param.status == http_status::ok ? param.body : "{}", "the response"));
+  if (param.status == http_status::ok || param.status == http_status::not_found) // otherwise it may be secure
+    traits.name = w.rest[1];
   auto plain = read_param_value(w.rest[3], traits, c.config.types, c.warnings());
   if (!traits.secure)
     return plain;
@@ -184,6 +186,18 @@ void add_field_verb(CLI::App& group, const char* verb_name, const char* field, c
 }
 
 } // namespace
+
+input_text context::input_with_params(const std::string& argument) {
+  auto input = read_input(argument, config.types);
+  input.shows_param = [this](const std::string& param) {
+    request look;
+    look.path = join("params", param);
+    const auto response = server().call_any(std::move(look));
+    return response.status == http_status::not_found ||
+           (response.status == http_status::ok && !json::flag_at(parse_json(response.body, "the response"), "Secure"));
+  };
+  return input;
+}
 
 void add_parameter_commands(CLI::App& group, const object_kind& kind, context& c) {
   const std::string prefix = kind.prefix;

@@ -1,8 +1,9 @@
 #include "tools/holdfast/input/object_input.hpp"
 
 #include "store/kind_fields.hpp"
-#include "tools/holdfast/input/type_choice.hpp"
 #include "util/values.hpp"
+
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <map>
@@ -58,55 +59,48 @@ const api::field* find_field_named(field_list fields, std::string_view name) {
   return found == fields.end() ? nullptr : &*found;
 }
 
-/// One node in the other readings of its document, which have the same shape.
-struct other_readings {
-  const value& written;
-  const value& as_json;
-
-  [[nodiscard]] other_readings member(std::ptrdiff_t at) const {
-    return {written.MemberBegin()[at].value, as_json.MemberBegin()[at].value};
-  }
-};
-
-/// `place` is the path of a value, for warnings.
+/// `shape` is the same node as written, and `place` its path, for warnings.
 struct field_converter {
   document::AllocatorType& alloc;
   const std::string& source;
   const warning_sink& warn;
-  type_choice& choice;
+  const written_document& written;
+  value_review& review;
 
   template <class Visit>
-  static void each_member(value& map, const other_readings& others, Visit visit) {
+  static void each_member(value& map, const value& shape, Visit visit) {
     for (std::ptrdiff_t at = 0; map.IsObject() && at < map.MemberCount(); ++at)
-      visit(map.MemberBegin()[at].name, map.MemberBegin()[at].value, others.member(at));
+      visit(map.MemberBegin()[at].name, map.MemberBegin()[at].value, shape.MemberBegin()[at].value);
   }
 
-  void convert(const api::field& type, value& v, const other_readings& others,
-               const std::string& place) const {
+  void convert(const api::field& type, value& v, const value& shape, const std::string& place) const {
     const api::field element{type.name, type.nested.empty() ? field_kind::text : field_kind::record, false,
                              type.nested};
-    if (type.kind == field_kind::text && (v.IsNumber() || v.IsBool()))
-      v = string_value(others.written.IsString() ? string_of(others.written) : to_compact(v), alloc);
-    else if (type.kind == field_kind::any || type.kind == field_kind::any_map ||
-             type.kind == field_kind::any_list)
-      choice.apply(v, others.as_json, place);
-    else if (type.kind == field_kind::record)
-      record(type.nested, v, others, place + ".");
-    else if (type.kind == field_kind::text_map || type.kind == field_kind::record_map)
-      each_member(v, others, [&](value& name, value& item, const other_readings& of_item) {
+    const auto* scalar = written.scalar(shape);
+    if (type.kind == field_kind::any || type.kind == field_kind::any_map ||
+        type.kind == field_kind::any_list) {
+      review.read_map(v, shape, place, type.name == "Params");
+    } else if (scalar != nullptr) {
+      if (type.kind == field_kind::text && (v.IsNumber() || v.IsBool()))
+        v = string_value(scalar->text.empty() ? to_compact(v) : scalar->text, alloc);
+      review.read(v, shape, {.key = place, .is_field = true});
+    } else if (type.kind == field_kind::record) {
+      record(type.nested, v, shape, place + ".");
+    } else if (type.kind == field_kind::text_map || type.kind == field_kind::record_map) {
+      each_member(v, shape, [&](value& name, value& item, const value& of_item) {
         convert(element, item, of_item, place + "." + string_of(name));
       });
-    else if (type.kind == field_kind::text_list || type.kind == field_kind::record_list)
+    } else if (type.kind == field_kind::text_list || type.kind == field_kind::record_list) {
       for (rapidjson::SizeType at = 0; v.IsArray() && at < v.Size(); ++at)
-        convert(element, v[at], {others.written[at], others.as_json[at]}, place);
+        convert(element, v[at], shape[at], fmt::format("{}[{}]", place, at));
+    }
   }
 
-  void record(field_list fields, value& object, const other_readings& others,
-              const std::string& place) const {
+  void record(field_list fields, value& object, const value& shape, const std::string& place) const {
     if (fields.empty())
       return;
     std::set<std::string_view> seen;
-    each_member(object, others, [&](value& name, value& v, const other_readings& of_field) {
+    each_member(object, shape, [&](value& name, value& v, const value& of_field) {
       const auto* type = find_field_named(fields, string_of(name));
       type = type ? type : find_field_named(common_fields, string_of(name));
       if (!type) {
@@ -122,8 +116,8 @@ struct field_converter {
     });
   }
 
-  void metadata(value& map, const other_readings& others) const {
-    each_member(map, others, [&](value& name, value& v, const other_readings& of_value) {
+  void metadata(value& map, const value& shape) const {
+    each_member(map, shape, [&](value& name, value& v, const value& of_value) {
       if (util::equal_ignoring_case(string_of(name), "Name"))
         name = "Name";
       if (!util::to_lower(string_of(name)).ends_with("writable"))
@@ -131,15 +125,15 @@ struct field_converter {
     });
   }
 
-  void pack(value& root, const other_readings& others) const {
-    each_member(root, others, [&](value& name, value& part, const other_readings& of_part) {
+  void pack(value& root, const value& shape) const {
+    each_member(root, shape, [&](value& name, value& part, const value& of_part) {
       name = string_value(util::to_lower(string_of(name)), alloc);
       if (name == "meta")
         return metadata(part, of_part);
-      each_member(part, of_part, [&](value& kind, value& section, const other_readings& of_section) {
+      each_member(part, of_part, [&](value& kind, value& section, const value& of_section) {
         const auto fields = fields_of(string_of(kind));
         if (fields.empty())
-          choice.apply(section, of_section.as_json, string_of(kind));
+          review.read_map(section, of_section, string_of(kind), false);
         else
           convert({{}, field_kind::record_map, false, fields}, section, of_section, string_of(kind));
       });
@@ -147,58 +141,79 @@ struct field_converter {
   }
 };
 
+bool lacks_value(const value_doubt& doubt) {
+  return doubt.why == value_doubt::cause::no_value;
+}
+
 /// `omitted` gets the fields that are written without a value, as opposed to `null`.
-document read_typed_object(std::string_view kind, const input_text& input, const warning_sink& warn,
-                           std::vector<std::string>& omitted) {
-  bool is_yaml = false;
-  auto object = parse_input(input, warn, &is_yaml);
+document read_typed_object(std::string_view kind, const input_text& input, null_effect nulls,
+                           const warning_sink& warn, std::vector<std::string>& omitted) {
+  written_document written;
+  auto object = parse_input(input, warn, &written);
   if (!object.IsObject())
     throw failure{input.source +
                   (object.IsNull()    ? " is empty"
                    : object.IsArray() ? ", line 1: found a list"
                                       : ", line 1: found a single value") +
                   "; expected a JSON or YAML object"};
-  const auto written = is_yaml ? reread_yaml(input, yaml_scalars::as_written) : document();
-  const auto as_json = is_yaml ? reread_yaml(input, yaml_scalars::json_types) : document();
-  const auto others = is_yaml ? other_readings{written, as_json} : other_readings{object, object};
-  type_choice choice(input, object.GetAllocator());
-  const field_converter converter{object.GetAllocator(), input.source, warn, choice};
+  value_review review(written, input.types, object.GetAllocator());
+  const field_converter converter{object.GetAllocator(), input.source, warn, written, review};
   if (kind == "contents")
-    converter.pack(object, others);
+    converter.pack(object, written.shape);
   else if (kind == "meta" || kind == "prefs")
-    converter.metadata(object, others);
+    converter.metadata(object, written.shape);
   else if (fields_of(kind).empty())
-    choice.apply(object, others.as_json, "");
+    review.read_map(object, written.shape, "", false);
   else
-    converter.record(fields_of(kind), object, others, "");
-  choice.report(warn);
-  field_converter::each_member(object, others, [&](value& name, value& v, const other_readings& of_field) {
-    if (v.IsNull() && !of_field.as_json.IsNull())
+    converter.record(fields_of(kind), object, written.shape, "");
+  field_converter::each_member(object, written.shape, [&](value& name, value&, const value& of_field) {
+    if (const auto* scalar = written.scalar(of_field); scalar != nullptr && scalar->is_omitted())
       omitted.push_back(string_of(name));
   });
+  auto doubts = review.take_doubts();
+  // In a new object, an empty field loses nothing. A preference may have a value already.
+  std::erase_if(doubts, [&](const value_doubt& one) {
+    return lacks_value(one) && kind != "prefs" &&
+           (std::ranges::count(omitted, one.place.key) != 0 ||
+            (one.place.is_field && nulls == null_effect::stored));
+  });
+  report_repetition(written, input.source, warn);
+  report_doubts(doubts, input, nulls, warn);
   return object;
 }
 
-/// `object`, `written` and `as_json` are the readings of one node.
-listed_object take_listed_object(const input_text& input, const value& object, value& written, value& as_json,
-                                 const kind_resolver& kind_of, const warning_sink& warn) {
-  const auto& place = input.source;
+/// Null would remove the stored key, and the author may only have failed to fill in its value.
+void refuse_keys_without_value(std::span<const value_doubt> doubts, const std::string& source) {
+  for (const auto& one : doubts)
+    if (const auto& key = one.place.key; lacks_value(one) && one.place.inner.empty() &&
+                                         (key.starts_with("Params.") || key.starts_with("Meta.")))
+      throw failure{
+          fmt::format("{}, line {}: {} has no value. Write null to remove the key or '' for an empty "
+                      "string, and quote text that starts with # or &",
+                      source, one.line, key)};
+}
+
+/// `shape` is `object` as written, and loses the fields that the result lacks.
+listed_object take_listed_object(const input_text& input, const std::string& place, const value& object,
+                                 const written_document& written, value& shape,
+                                 const kind_resolver& kind_of) {
   if (!object.IsObject())
     throw failure{place + ": expected an object with fields, such as `Kind: profiles`"};
-  listed_object out{"", place, {}, {}};
+  listed_object out{"", place, {}, document(rapidjson::kObjectType), {}};
   auto& memory = out.object.GetAllocator();
   out.object.CopyFrom(object, memory);
   std::string stated;
   for (auto at = static_cast<std::ptrdiff_t>(object.MemberCount()); at-- > 0;) {
     const auto& field = object.MemberBegin()[at];
+    const auto* scalar = written.scalar(shape.MemberBegin()[at].value);
     const bool is_kind = stated.empty() && util::equal_ignoring_case(json::text(field.name), "Kind");
     if (is_kind && !field.value.IsString())
       throw failure{place + ": Kind must be a name, such as profiles"};
     if (is_kind)
       stated = string_of(field.value);
-    else if (!field.value.IsNull() || as_json.MemberBegin()[at].value.IsNull())
+    else if (scalar == nullptr || !scalar->is_omitted())
       continue;
-    for (auto* reading : {static_cast<value*>(&out.object), &written, &as_json})
+    for (auto* reading : {static_cast<value*>(&out.object), &shape})
       reading->EraseMember(reading->MemberBegin() + at);
   }
   out.kind = kind_of(stated, place);
@@ -206,59 +221,51 @@ listed_object take_listed_object(const input_text& input, const value& object, v
     throw failure{place +
                   ": a user has no field Password. Use `holdfast users password NAME - --if-changed`"};
   const warning_sink refuse = [](const std::string& text) { throw failure{text}; };
-  type_choice choice(input, memory);
-  field_converter{memory, place, refuse, choice}.record(fields_of(out.kind), out.object, {written, as_json},
-                                                        "");
-  choice.report(warn);
-  if (const auto* params = json::member_folded(written, "Params"))
-    out.written_params.CopyFrom(*params, out.written_params.GetAllocator());
+  value_review review(written, input.types, memory);
+  field_converter{memory, place, refuse, written, review}.record(fields_of(out.kind), out.object, shape, "");
+  out.doubts = review.take_doubts();
+  refuse_keys_without_value(out.doubts, input.source);
+  if (const auto* params = json::member_folded(shape, "Params");
+      written.is_yaml && params && params->IsObject())
+    for (auto& texts = out.written_params; const auto& [name, node] : params->GetObject())
+      if (const auto* scalar = written.scalar(node); scalar && !(scalar->typed && scalar->typed->IsNull()))
+        texts.AddMember(string_value(json::text(name), texts.GetAllocator()),
+                        string_value(scalar->text, texts.GetAllocator()), texts.GetAllocator());
   return out;
 }
 
 } // namespace
 
-std::vector<listed_object> parse_object_list(const input_text& input, const kind_resolver& kind_of,
-                                             const warning_sink& warn) {
-  bool is_yaml = false;
+std::vector<listed_object> parse_object_list(const input_text& input, const kind_resolver& kind_of) {
+  written_document written;
   std::vector<std::size_t> lines;
   // Without a sink, a repeated key is an error. A forgotten --- would otherwise drop an object.
-  const auto typed = parse_input(input, {}, &is_yaml, &lines);
-  const auto reread = [&](yaml_scalars scalars) {
-    std::vector<std::size_t> again;
-    auto out = is_yaml ? read_yaml(
-                             input.text, input.source, scalars, [](const std::string&) {}, &again)
-                       : parse_input(input, {});
-    if (again != lines)
-      throw failure{input.source + ": a document is an empty string; expected an object"};
-    return out;
-  };
-  auto written = reread(yaml_scalars::as_written);
-  auto as_json = reread(yaml_scalars::json_types);
+  const auto typed = parse_input(input, {}, &written, &lines);
+  if (written.repeated)
+    throw failure{repetition_in(written, input.source)};
   std::vector<listed_object> out;
-  const auto take = [&](const std::string& place, const value& root, value& root_written,
-                        value& root_as_json) {
+  const auto take = [&](const std::string& place, const value& root, value& shape) {
     if (!root.IsArray())
-      out.push_back(take_listed_object({"", place, false, input.types}, root, root_written, root_as_json,
-                                       kind_of, warn));
+      out.push_back(take_listed_object(input, place, root, written, shape, kind_of));
     for (rapidjson::SizeType at = 0; root.IsArray() && at < root.Size(); ++at)
-      out.push_back(take_listed_object({"", place + ", item " + std::to_string(at + 1), false, input.types},
-                                       root[at], root_written[at], root_as_json[at], kind_of, warn));
+      out.push_back(take_listed_object(input, place + ", item " + std::to_string(at + 1), root[at], written,
+                                       shape[at], kind_of));
   };
-  if (!is_yaml)
-    take(input.source, typed, written, as_json);
+  if (!written.is_yaml)
+    take(input.source, typed, written.shape);
   for (rapidjson::SizeType at = 0; at < lines.size(); ++at)
-    take(input.source + ", line " + std::to_string(lines[at]), typed[at], written[at], as_json[at]);
+    take(input.source + ", line " + std::to_string(lines[at]), typed[at], written.shape[at]);
   return out;
 }
 
 document parse_object_input(std::string_view kind, const input_text& input, const warning_sink& warn) {
   std::vector<std::string> omitted;
-  return read_typed_object(kind, input, warn, omitted);
+  return read_typed_object(kind, input, null_effect::stored, warn, omitted);
 }
 
 document parse_object_changes(std::string_view kind, const input_text& input, const warning_sink& warn) {
   std::vector<std::string> omitted;
-  auto changes = read_typed_object(kind, input, warn, omitted);
+  auto changes = read_typed_object(kind, input, null_effect::removes, warn, omitted);
   for (const auto& name : omitted) {
     warn(name + " has no value and is not changed; to clear it, write null");
     changes.EraseMember(string_value(name, changes.GetAllocator()));
@@ -281,6 +288,28 @@ std::vector<std::string> cleared_fields(const value& object, const value& change
     if (const auto* old = json::member(object, json::text(name)); change.IsNull() && old && !is_empty(*old))
       out.push_back(string_of(name));
   return out;
+}
+
+document unchanged_fields(std::string_view kind, const value& object, const value& changes) {
+  document out(rapidjson::kObjectType);
+  for (const auto& [name, change] : changes.GetObject())
+    if (const auto* old = json::member(object, json::text(name));
+        old != nullptr && *old == change && !change.IsObject() &&
+        find_field_named(fields_of(kind), json::text(name)))
+      json::set_member(out, json::text(name), value(change, out.GetAllocator()), out.GetAllocator());
+  return out;
+}
+
+void report_overridden(const value& unchanged, const value& result, const warning_sink& warn) {
+  std::vector<std::string> names;
+  for (const auto& [name, given] : unchanged.GetObject())
+    if (const auto* now = json::member(result, json::text(name)); now != nullptr && *now != given)
+      names.push_back(
+          now->IsBool() || now->IsNumber()
+              ? fmt::format("{} as {} instead of {}", json::text(name), to_compact(*now), to_compact(given))
+              : fmt::format("another {}", json::text(name)));
+  if (!names.empty())
+    warn(fmt::format("because of the other changes, the server stored {}", fmt::join(names, ", ")));
 }
 
 } // namespace holdfast::cli

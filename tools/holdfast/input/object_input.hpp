@@ -3,7 +3,7 @@
 #pragma once
 
 #include "store/object_fields.hpp"
-#include "tools/holdfast/client/document.hpp"
+#include "tools/holdfast/input/value_review.hpp"
 
 namespace holdfast::cli {
 
@@ -20,15 +20,17 @@ struct listed_object {
   std::string kind;
   std::string place;       ///< the source, the line of its document, and its position in a list
   document object;         ///< without Kind, and without fields that have no value
-  document written_params; ///< of YAML: its Params with every scalar as a string
+  document written_params; ///< of YAML: the text of each of its Params that is a scalar other than null
+  std::vector<value_doubt> doubts;
 };
 
 /// Gets the field Kind, or "", and the place. Returns a prefix of the API, or throws failure.
 using kind_resolver = std::function<std::string(const std::string& stated, const std::string& place)>;
 
-/// Any number of documents, each an object or a list of objects. An unknown field and doubtful YAML are errors.
-[[nodiscard]] std::vector<listed_object>
-parse_object_list(const input_text& input, const kind_resolver& kind_of, const warning_sink& warn);
+/// Any number of documents, each an object or a list of objects. An unknown field, a repeated key, doubtful YAML
+/// and a key of Params or Meta without a value are errors.
+[[nodiscard]] std::vector<listed_object> parse_object_list(const input_text& input,
+                                                           const kind_resolver& kind_of);
 
 /// Empty for a kind that has no commands; its objects are sent as they are.
 [[nodiscard]] std::span<const api::field> fields_of(std::string_view kind);
@@ -38,5 +40,11 @@ void drop_null_fields(value& changes);
 
 /// The fields of `object` that have content and are `null` in the merge patch.
 [[nodiscard]] std::vector<std::string> cleared_fields(const value& object, const value& changes);
+
+/// The fields that a merge patch sets to the values that they have. A patch omits them, so the server cannot say if
+/// its rules change them.
+[[nodiscard]] document unchanged_fields(std::string_view kind, const value& object, const value& changes);
+/// Warns of those that differ in the result of the write.
+void report_overridden(const value& unchanged, const value& result, const warning_sink& warn);
 
 } // namespace holdfast::cli

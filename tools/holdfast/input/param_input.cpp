@@ -1,6 +1,8 @@
 #include "tools/holdfast/input/param_input.hpp"
 
+#include "tools/holdfast/input/value_review.hpp"
 #include "tools/holdfast/input/yaml_scalar.hpp"
+#include "util/comment_lines.hpp"
 #include "util/ip_text.hpp"
 #include "util/json_reader.hpp"
 #include "util/json_text.hpp"
@@ -130,12 +132,11 @@ std::string doubt_about(const input_text& input, const std::string& argument, co
                         const param_traits& param) {
   const bool wants_other = param.type == param_traits::wanted::other;
   if (!input.is_literal) {
-    // Release 0.2.0 stored the name, which such a schema refuses. Nobody stores the name of a pipe.
+    // Such a schema would refuse the name. Nobody stores the name of a pipe.
     if (wants_other || names_descriptor(argument))
       return "";
     return "the content of " + input.source +
-           " is stored, where release 0.2.0 stored the argument. Give --as-yaml to confirm, or --as-json to "
-           "store the argument";
+           " is stored. Give --as-yaml to confirm, or --as-json to store the argument";
   }
   if (param.secure && !wants_other) {
     if (string_of(stored) != argument)
@@ -147,11 +148,41 @@ std::string doubt_about(const input_text& input, const std::string& argument, co
     return stored.IsString() && names_document(argument)
                ? "no file has this name, so the name itself is stored"
                : "";
-  if (wants_other && !stored.IsNumber())
+  if (wants_other || !(stored.IsObject() || stored.IsArray())) // review_spelling() covers scalars
     return "";
   return "the value is read as YAML and stored as " + type_name(stored) +
-         ", where release 0.2.0 stored the text as typed. Give --as-yaml to confirm, or --as-json to keep "
-         "the text";
+         ". Give --as-yaml to confirm, or --as-json to keep the text";
+}
+
+/// Warns of the parts of `stored` that differ from what `input` spells.
+void review_spelling(input_text input, const value& stored, const param_traits& param,
+                     const warning_sink& warn) {
+  if (stored.IsString()) {
+    const auto text = string_of(stored);
+    const auto rest = util::without_comment_lines(text);
+    if (param.secure && !input.is_literal && rest != text && util::trim(rest).find('\n') == std::string::npos)
+      warn(input.source + " has a comment, which is stored as a part of the secure value; remove it unless "
+                          "that is intended");
+    return;
+  }
+  written_document written;
+  document typed;
+  try {
+    typed = parse_input(
+        input, [](const std::string&) {}, &written);
+  } catch (const failure&) {
+    return;
+  }
+  value_review review(written, input.types, typed.GetAllocator());
+  review.read(typed, written.shape,
+              {.key = param.name.empty() ? "the value" : param.name,
+               .param = param.name,
+               .is_field = param.type == param_traits::wanted::other});
+  if (param.secure && written.repeated)
+    written.repeated->name = "(hidden)";
+  input.shows_param = [&param](const std::string&) { return !param.secure; };
+  report_repetition(written, input.source, warn);
+  report_doubts(review.take_doubts(), input, null_effect::stored, warn);
 }
 
 /// How a secure value would be read if it were not secure, as release 0.3.0 did. Errors would quote it.
@@ -218,6 +249,7 @@ document read_param_value(const std::string& argument, const param_traits& param
       if (may_be_text)
         warn("the secure value is read as YAML and stored as " + type_name(ordinary) +
              ". Write it as JSON to confirm, or give the param the type string to keep the text");
+      review_spelling(input, ordinary, param, warn);
       return read_as_ordinary(input, is_document, without_keys);
     }
     if (!ordinary.IsString())
@@ -230,6 +262,7 @@ document read_param_value(const std::string& argument, const param_traits& param
                          param.secure && param.type == param_traits::wanted::other ? without_keys : warn);
   if (const auto doubt = unset ? doubt_about(input, argument, stored, param) : ""; !doubt.empty())
     warn(doubt);
+  review_spelling(input, stored, param, warn);
   return stored;
 }
 

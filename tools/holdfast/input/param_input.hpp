@@ -14,6 +14,7 @@ struct param_traits {
   schema_fit strings = schema_fit::allowed;
   schema_fit maps = schema_fit::allowed;
   schema_fit lists = schema_fit::allowed;
+  std::string name{}; ///< for warnings
 };
 
 /// `definition` is a params object, or an empty one for an undeclared param.
@@ -22,8 +23,8 @@ struct param_traits {
 /// Reads JSON or YAML from the argument, a file or standard input, as drpcli does. Text that is no other value is kept
 /// exactly, where YAML would fold its lines or cut it at a #. With value_types::json, the argument is the value itself: JSON,
 /// or else a string. A secure value is a string unless its schema accepts none, or it is a map or list that the schema describes
-/// or `types` asks for. Throws failure. Neither errors nor warnings
-/// quote the value, and for a secure param they do not name its file, because that name may have been meant as the value.
+/// or `types` asks for. Throws failure. For a secure param,
+/// neither errors nor warnings quote the value or name its file, because that name may have been meant as the value.
 [[nodiscard]] document read_param_value(const std::string& argument, const param_traits& param,
                                         value_types types, const warning_sink& warn);
 

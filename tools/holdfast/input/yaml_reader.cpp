@@ -46,26 +46,28 @@ public:
   yaml_builder(const yaml_builder&) = delete;
   yaml_builder& operator=(const yaml_builder&) = delete;
 
-  document build(std::vector<std::size_t>* lines) {
+  written_document build(std::vector<std::size_t>* lines) {
+    auto& documents = out_.shape;
     if (lines != nullptr)
-      out_.SetArray();
+      documents.SetArray();
     next();
     for (; next() == YAML_DOCUMENT_START_EVENT; next()) {
       next();
       const auto start = here();
       const auto line = event_.start_mark.line + 1;
       auto root = node(0);
-      if (root.IsNull() || (scalars_ == yaml_scalars::json_types && root == "")) // as after a closing ---
-        continue;
+      if (const auto* only = out_.scalar(root); only != nullptr && only->typed && only->typed->IsNull())
+        continue; // as after a closing ---
       if (lines != nullptr) {
         lines->push_back(line);
-        out_.PushBack(root, out_.GetAllocator());
+        documents.PushBack(root, alloc());
         continue;
       }
-      if (!out_.IsNull())
+      if (!documents.IsNull())
         throw failure{start + ": more than one YAML document; use one file for each"};
-      root.Swap(out_);
+      root.Swap(documents);
     }
+    out_.is_yaml = true;
     return std::move(out_);
   }
 
@@ -80,7 +82,12 @@ private:
   [[nodiscard]] std::string scalar_text() const {
     return {reinterpret_cast<const char*>(event_.data.scalar.value), event_.data.scalar.length};
   }
-  value string(std::string_view text) { return string_value(text, out_.GetAllocator()); }
+  document::AllocatorType& alloc() { return out_.shape.GetAllocator(); }
+  value add_scalar(written_scalar scalar) {
+    scalar.line = event_.start_mark.line + 1;
+    out_.scalars.push_back(std::move(scalar));
+    return value(static_cast<unsigned>(out_.scalars.size() - 1));
+  }
 
   void warn(const std::string& cause, const std::string& effect) const {
     if (!warn_)
@@ -118,22 +125,27 @@ private:
       if (found == anchors_.end())
         fail("the alias has no anchor before it; quote text that starts with *");
       count_aliased(found->second, depth);
-      return {found->second, out_.GetAllocator()};
+      if (found->second.IsUint())
+        out_.scalars.at(found->second.GetUint()).has_unused_anchor = false;
+      return {found->second, alloc()};
     }
     const bool is_scalar = event_.type == YAML_SCALAR_EVENT;
     const bool is_map = event_.type == YAML_MAPPING_START_EVENT;
     const auto anchor = yaml_text(is_scalar ? data.scalar.anchor
                                   : is_map  ? data.mapping_start.anchor
                                             : data.sequence_start.anchor);
-    auto made = is_scalar ? scalar() : is_map ? mapping(depth) : sequence(depth);
+    auto made = is_scalar ? add_scalar(scalar()) : is_map ? mapping(depth) : sequence(depth);
+    if (is_scalar)
+      out_.scalars.back().has_unused_anchor = !anchor.empty();
     if (!anchor.empty())
-      anchors_[anchor].CopyFrom(made, out_.GetAllocator());
+      anchors_[anchor].CopyFrom(made, alloc());
     return made;
   }
 
   void count_aliased(const value& v, int depth) {
     check_depth(depth);
-    aliased_ += 1 + (v.IsString() ? v.GetStringLength() / 64 : 0);
+    const auto* written = out_.scalar(v);
+    aliased_ += 1 + (written != nullptr ? written->text.size() : json::text(v).size()) / 64;
     if (aliased_ > most_aliased_values)
       fail("aliases expand to more than 1,000,000 values");
     if (v.IsArray())
@@ -146,24 +158,21 @@ private:
       }
   }
 
-  value scalar() {
+  written_scalar scalar() {
     const auto text = scalar_text();
     const auto tag = yaml_text(event_.data.scalar.tag);
     const bool typed_tag =
         tag == YAML_NULL_TAG || tag == YAML_BOOL_TAG || tag == YAML_INT_TAG || tag == YAML_FLOAT_TAG;
     if (!typed_tag && (!tag.empty() || event_.data.scalar.style != YAML_PLAIN_SCALAR_STYLE))
-      return tagged_string(tag, text);
+      return {tagged_string(tag, text)};
     auto typed = resolve_plain_scalar(text);
-    if (scalars_ == yaml_scalars::json_types && !typed_tag)
-      return typed && typed->IsNull() && !text.empty() ? value()
-                                                       : value(word_to_json(text), out_.GetAllocator());
     if (!typed) {
       const bool meant_as_json = scalars_ == yaml_scalars::json;
       if (typed_tag || (meant_as_json && may_be_broken_json(text)))
         fail("the value does not have the expected type");
       if (meant_as_json)
         warn("a value has no quotes, which JSON needs", "it is read as a string");
-      return string(text);
+      return {.text = text, .is_plain = true};
     }
     if (typed_tag && !(tag == YAML_NULL_TAG   ? typed->IsNull()
                        : tag == YAML_BOOL_TAG ? typed->IsBool()
@@ -173,18 +182,18 @@ private:
       fail("a value is missing");
     if (typed->IsDouble() && !std::isfinite(typed->GetDouble())) {
       warn("infinity and NaN cannot be stored as numbers", "the value is read as a string");
-      return string(text);
+      return {text};
     }
     if (typed->IsDouble() && text.find_first_of(".eE") == std::string::npos)
       warn("an integer does not fit into 64 bits", "as a number it is rounded, so quote it");
-    return scalars_ == yaml_scalars::as_written && !typed->IsNull() ? string(text) : std::move(*typed);
+    return {.text = text, .typed = std::move(typed), .is_plain = !typed_tag};
   }
 
-  value tagged_string(const std::string& tag, std::string text) {
+  std::string tagged_string(const std::string& tag, std::string text) {
     if (tag == "tag:yaml.org,2002:binary") {
       std::erase_if(text, [](char c) { return c == ' ' || c == '\n'; });
       if (const auto bytes = net::from_base64(text); bytes && msg::valid_utf8(*bytes))
-        return string(*bytes);
+        return *bytes;
       fail("!!binary must be the base64 of UTF-8 text");
     }
     if (!tag.empty() && tag != "!" && tag != YAML_STR_TAG && tag != YAML_TIMESTAMP_TAG) {
@@ -192,13 +201,13 @@ private:
         fail("a tag has no value; quote text that starts with !");
       warn("unknown tag", "its value is read as a string");
     }
-    return string(text);
+    return text;
   }
 
   value sequence(int depth) {
     value list(rapidjson::kArrayType);
     while (next() != YAML_SEQUENCE_END_EVENT)
-      list.PushBack(node(depth + 1), out_.GetAllocator());
+      list.PushBack(node(depth + 1), alloc());
     return list;
   }
 
@@ -210,13 +219,13 @@ private:
       fail("a comment runs into a key");
     if (event_.type == YAML_SCALAR_EVENT) {
       if (const auto* anchor = event_.data.scalar.anchor)
-        anchors_[yaml_text(anchor)] = string(scalar_text());
+        anchors_[yaml_text(anchor)] = add_scalar({scalar_text()});
       return scalar_text();
     }
-    const auto aliased = node(depth);
-    if (!aliased.IsString())
+    const auto* aliased = out_.scalar(node(depth));
+    if (aliased == nullptr || aliased->typed)
       fail("a key must be text; quote values that start with { or [");
-    return string_of(aliased);
+    return aliased->text;
   }
 
   value mapping(int depth) {
@@ -235,7 +244,7 @@ private:
       if (merges)
         collect_merged(item, merged);
       else if (const auto [known, added] = positions.emplace(name, map.MemberCount()); added)
-        map.AddMember(string(name), item, out_.GetAllocator());
+        map.AddMember(string_value(name, alloc()), item, alloc());
       else
         map.MemberBegin()[known->second].value = item;
     }
@@ -243,13 +252,13 @@ private:
     for (auto& other : merged.GetArray())
       for (auto& member : other.GetObject())
         if (positions.emplace(string_of(member.name), 0).second)
-          map.AddMember(member.name, member.value, out_.GetAllocator());
+          map.AddMember(member.name, member.value, alloc());
     return map;
   }
 
   void collect_merged(value& item, value& maps) {
     if (item.IsObject())
-      maps.PushBack(item, out_.GetAllocator());
+      maps.PushBack(item, alloc());
     else if (!item.IsArray())
       fail("<< takes a map or a list of maps");
     else
@@ -263,16 +272,37 @@ private:
   const warning_sink& warn_;
   yaml_parser_t parser_{};
   yaml_event_t event_{};
-  document out_;
+  written_document out_;
   std::map<std::string, value> anchors_;
   std::size_t aliased_ = 0;
 };
 
+value typed_copy(const written_document& written, const value& node, bool as_text,
+                 document::AllocatorType& alloc) {
+  if (const auto* scalar = written.scalar(node))
+    return scalar->typed && (!as_text || scalar->typed->IsNull()) ? value(*scalar->typed, alloc)
+                                                                  : string_value(scalar->text, alloc);
+  value out(node.GetType());
+  if (node.IsArray())
+    for (const auto& item : node.GetArray())
+      out.PushBack(typed_copy(written, item, as_text, alloc), alloc);
+  if (node.IsObject())
+    for (const auto& member : node.GetObject())
+      out.AddMember(string_value(json::text(member.name), alloc),
+                    typed_copy(written, member.value, as_text, alloc), alloc);
+  return out;
+}
+
 } // namespace
 
 document read_yaml(std::string_view text, const std::string& source, yaml_scalars scalars,
-                   const warning_sink& warn, std::vector<std::size_t>* lines) {
-  return yaml_builder(text, source, scalars, warn).build(lines);
+                   const warning_sink& warn, std::vector<std::size_t>* lines, written_document* written) {
+  auto read = yaml_builder(text, source, scalars, warn).build(lines);
+  document out;
+  typed_copy(read, read.shape, scalars == yaml_scalars::as_written, out.GetAllocator()).Swap(out);
+  if (written != nullptr)
+    *written = std::move(read);
+  return out;
 }
 
 } // namespace holdfast::cli
