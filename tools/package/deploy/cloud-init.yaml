@@ -20,6 +20,6 @@ write_files:
       Environment=RS_ADMIN_PASSWORD_FILE=%d/password
 packages: [ca-certificates, curl]
 runcmd:
-  - curl -fsS --retry 10 --retry-all-errors --output-dir /var/tmp -O 'https://packages.example.org/{holdfastd,holdfast}_0.5.0-1_amd64.deb'
-  - apt-get install -y /var/tmp/holdfastd_0.5.0-1_amd64.deb /var/tmp/holdfast_0.5.0-1_amd64.deb
+  - curl -fsS --retry 10 --retry-all-errors --output-dir /var/tmp -O 'https://packages.example.org/{holdfastd,holdfast}_0.6.0-1_amd64.deb'
+  - apt-get install -y /var/tmp/holdfastd_0.6.0-1_amd64.deb /var/tmp/holdfast_0.6.0-1_amd64.deb
   - systemctl enable --now holdfast-backup.timer

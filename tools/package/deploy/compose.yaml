@@ -2,7 +2,7 @@
 name: holdfast
 
 x-member: &member
-  image: localhost/holdfast:0.5.0
+  image: localhost/holdfast:0.6.0
   pull_policy: never
   restart: unless-stopped
   stop_grace_period: 45s
