@@ -20,6 +20,8 @@ test('clients: the community pack wipes and installs once', python, suite: ['int
   args: [files('real_install.py'), holdfastd_exe], is_parallel: false)
 test('clients: the real drpcli works through three partial failures', python, suite: ['integration', 'soak'], timeout: 900,
   args: [files('real_client_faults.py'), holdfastd_exe, holdfast_exe, sync_delay], is_parallel: false)
-test('clients: drpcli and etcdctl write through an upgrade from 0.4.0', python, suite: ['integration', 'soak', 'upgrades'], timeout: 900,
-  args: [files('real_upgrade.py'), holdfastd_exe, holdfast_exe], is_parallel: false)
+foreach release : ['0.4.0', '0.5.0']
+  test('clients: drpcli and etcdctl write through an upgrade from ' + release, python, suite: ['integration', 'soak', 'upgrades'],
+    args: [files('real_upgrade.py'), holdfastd_exe, holdfast_exe, release], timeout: 900, is_parallel: false)
+endforeach
 endif
