@@ -17,7 +17,7 @@ mutants         -   planted faults in raft, wal and the actors, which the tests 
 slopes          -   memory, descriptors and disk use must not grow under steady load
 full-size      120  every test at full size on a real disk, with floods, swarms and the Python client
 upgrades        50  mixed clusters with releases 0.1.0 to 0.5.0
-compatibility   20  one script of commands gives the same results on 0.2.0 to 0.4.0 and this build
+compatibility   45  every command and GET route gives the same results as in the previous release
 tests-of-0.3.0  10  the integration tests of that release pass with this build
 tests-of-0.4.0  12  the same for that release
 tests-of-0.5.0  20  the same for that release
@@ -168,7 +168,7 @@ run_part() {
     full-size) suite --no-suite upgrades --no-suite check ;;
     upgrades) suite --suite upgrades ;;
     compatibility)
-      for release in 0.2.0 0.3.0 0.4.0; do step python3 tests/previous/same_commands.py "$daemon" "$cli" "$release"; done ;;
+      step tests/isolate.sh /usr/bin/python3 -m pytest tests/previous/same_commands.py --holdfastd "$daemon" --holdfast "$cli" ;;
     tests-of-*) step python3 tests/previous/earlier_tests.py "$build" "${kind#tests-of-}" ;;
     sanitize) step env -u HOLDFAST_SOAK tools/sanitize.sh daemon ;;
     sanitize-units) step env -u HOLDFAST_SOAK tools/sanitize.sh units ;;

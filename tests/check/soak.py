@@ -29,6 +29,7 @@ STUBS = {
     "tools/sanitize.sh": "",
     "tools/races.sh": "",
     "tests/package/fresh_root.sh": "",
+    "tests/isolate.sh": "",
     "bin/meson": "",
     "subprojects/raft/mutants/run.sh": SLEEP,
     "subprojects/wal/mutants/run.sh": SLEEP,

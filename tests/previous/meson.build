@@ -9,6 +9,8 @@ test('a cluster of 0.4.0 switches to the API CA', python, args: [files('ca_switc
 test('templates stored without parsing', python, args: [files('old_templates.py'), holdfastd_exe], suite: 'integration', timeout: 150)
 test('bootenvs stored without reading their ISOs', python, args: [files('old_bootenvs.py'), holdfastd_exe], suite: 'integration',
   timeout: 150)
+test('the comparison of releases finds planted differences', pytest, suite: 'check',
+  args: [pytest_args, files('planted_differences.py'), pytest_programs])
 
 # Soak only: the first test that needs an earlier release builds it.
 foreach t : [

@@ -1,174 +1,97 @@
-"""One script of commands gives the same results on an earlier release and on this build, except for the listed differences.
+"""Scripts get the same results from consecutive releases, except for additions and the entries of commands/differences.toml.
 
-usage: same_commands.py HOLDFASTD HOLDFAST RELEASE
+    /usr/bin/python3 -m pytest tests/previous/same_commands.py --holdfastd HOLDFASTD --holdfast HOLDFAST
 
-Each run has a fresh standalone node and the CLI of the same release. A listed difference that does not occur fails the test
-too. Every difference belongs under "Breaking" in the changelog, unless the earlier release refused or ignored the command.
+Each release runs with its own CLI on fresh nodes. Every conflict belongs under "Breaking" in the changelog.
 """
-import json
-import os
+import functools
 import pathlib
-import subprocess
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
-
-import _paths  # noqa: E402, F401
-from cluster_tools import expect, url_of
-from harness import Workplace
+import pytest
+from commands.comparison import differences
+from commands.expected import THIS_BUILD, listed_differences, listed_exceptions, matches, uncovered, unexplained
+from commands.input_script import inputs
+from commands.interface import read_interface
+from commands.scripts import record_release, record_script
 from mixed_versions import last_release
-from timing import DEADLINE
 
-FAILS = "<exit code 1>"
-FILES = {"motd": b"hello\n", "program": b"\x7fELF\0\0", "site.yaml": b"Name: site\nParams: {zip: 01234, country: NO, mtu: 9000}\n"}
-CLOUD_CONFIG = "#cloud-config\nusers: []\n"
-WORDS = ["plain", "12", "-1.5", "true", "null", '"12"', "[1,2]", '{"a":1}', "", "10.0.0.1", "1.2.3", "[::1]", "{{.Name}}", "one\ntwo",
-         "a #b", "absent.yaml", "012345", "NO", "+4915112345", "Warning: keep out", CLOUD_CONFIG, "motd", "program", "-",
-         '{{ "a" | upper }}']
-SECRETS = ["s3cret", "012345", "123456", "NO", "a: b", '"quoted"']
-
-
-def script(run):
-    """`run(name, *words)` records a result under that name. Without a name, the command must only succeed."""
-    run(None, "profiles", "create", "base")
-    run("create", "profiles", "create", '{"Name": "web", "Description": "d", "Profiles": ["base"], "Meta": {"a": "b"}}')
-    run("create twice", "profiles", "create", "web")
-    run("invalid name", "profiles", "create", "10g-nics")
-    run("YAML types", "profiles", "create", "site.yaml", field="Params")
-    run("missing document", "profiles", "create", "absent.yaml", field="Name")
-    run("unquoted JSON", "profiles", "update", "base", '{"Description": edge}', field="Description")
-    run("merge", "profiles", "update", "web", '{"Params": {"a": 1, "b": 2}}')
-    run("null in a map", "profiles", "update", "web", '{"Params": {"a": null}}')
-    run("replace params", "profiles", "params", "base", "{on-call: yes, mtu: 1500}")
-    run("meta", "profiles", "meta", "set", "base", "key", "rack", "to", "012")
-    run(None, "profiles", "update", "web", '{"Profiles": null}')
-    run("null field", "profiles", "show", "web", field="Profiles")
-    run(None, "profiles", "update", "web", "Params:\n")
-    run("empty field", "profiles", "params", "web")
-
-    for word in WORDS:
-        run(f"set {word}", "profiles", "set", "global", "param", "any", "to", word)
-    run(None, "params", "create", '{"Name": "pin", "Secure": true}')
-    for word in SECRETS:
-        run(None, "profiles", "set", "base", "param", "pin", "to", word)
-        run(f"secure {word}", "profiles", "get", "base", "param", "pin", "--decode")
-
-    run(None, "machines", "create", '{"Name": "m1", "Params": {"rack": "12"}}')
-    run(None, "machines", "create", '{"Name": "m2", "Params": {"rack": 12}}')
-    for query in ("Name=m1", "Name=In(m1,m2)", "Name=Re(2$)", "rack=12", "retired=Ne(true)", "reverse=true", "reverse=None", "reverse=1",
-                  "slim=None", "decode=None", "limit=1", "limit=x"):
-        run(f"list {query}", "machines", "list", "sort=Name", query, field="Name")
-    run("count", "machines", "count")
-    run("addprofile", "machines", "addprofile", "Name:m1", "base", field="Profiles")
-    run("destroy in use", "profiles", "destroy", "base")
-    run("destroy", "profiles", "destroy", "site")
-    run("exists", "profiles", "exists", "site")
-    for name, text in (("RS_NO_COLOR", "x"), ("RS_NO_HEADER", "true"), ("RS_TRUNCATE_LENGTH", "40x")):
-        run(f"{name}={text}", "machines", "list", "sort=Name", "-F", "text", "-J", "Name", variables={name: text})
-
-    run(None, "files", "upload", "motd", "as", "notes/motd")
-    run("download", "files", "download", "notes/motd", "to", "-")
-    run("list files", "files", "list", "notes")
+CONSECUTIVE = [("0.4.0", "0.5.0"), ("0.5.0", THIS_BUILD)]
+AS_JSON = "this build with RS_VALUES=json"
+KNOWN_BREAKS = [
+    r'*: kv get app/text -F json: output: "abc" -> "\"abc\"\n"',
+    r'*: profiles wait * -F json: output: "complete\n" -> "\"complete\"\n"',
+    r'*: ha join-token -F json: output: "<*>\n" -> "\"<*>\"\n"',
+    r'*: system certs export -F json: output: "-----BEGIN * -> "\"-----BEGIN *',
+    r'*: jobs log $job -F json: output: "Log for Job: * -> "\"Log for Job: *',
+    r'*: etcd GET /readyz: body: JSON *health* -> text "ok\n"',
+    r'*: etcd GET /readyz: headers/content-type: "application/json" -> "text/plain*',
+    r'*: etcd GET /livez: body: JSON *etcdserver* -> text "ok\n"',
+    r'*: etcd GET /livez: headers/content-type: "application/json" -> "text/plain*',
+]
 
 
-# Each entry is (earlier release, this build). In these, 0.2.0 gave the input another meaning, which --as-json selects.
-MEANINGS = {
-    "YAML types": ({"zip": "01234", "country": "NO", "mtu": 9000}, {"zip": 668, "country": False, "mtu": 9000}),
-    "replace params": ({"on-call": "yes", "mtu": 1500}, {"on-call": True, "mtu": 1500}),
-    "set 012345": ("012345", 5349),
-    "set NO": ("NO", False),
-    "set +4915112345": ("+4915112345", 4915112345),
-    "set Warning: keep out": ("Warning: keep out", {"Warning": "keep out"}),
-    f"set {CLOUD_CONFIG}": (CLOUD_CONFIG, {"users": []}),
-    "set motd": ("motd", "hello"),
-    "set -": ("-", "typed"),
-}
-DIFFERENCES = {
-    "0.2.0": {
-        "missing document": ("absent.yaml", FAILS),
-        "set [::1]": (" [::1]", "[::1]"),  # the space was a bug
-        "empty field": ({}, {"b": 2}),
-        "secure 123456": (123456, "123456"),
-        "list rack=12": (["m2"], ["m1", "m2"]),
-        "list reverse=1": (["m1", "m2"], ["m2", "m1"]),
-    },
-    "0.4.0": {},
-    "0.3.0": {
-        "unquoted JSON": (FAILS, "edge"),
-        "null field": (["base"], []),
-        "set program": (FAILS, "program"),
-        'set {{ "a" | upper }}': (FAILS, '{{ "a" | upper }}'),
-        "secure 012345": (5349, "012345"),
-        "secure 123456": (123456, "123456"),
-        "secure NO": (False, "NO"),
-        "secure a: b": ({"a": "b"}, "a: b"),
-        **{f"list {query}": (FAILS, ["m1", "m2"]) for query in ("retired=Ne(true)", "reverse=None", "slim=None", "decode=None")},
-        **dict.fromkeys(("RS_NO_COLOR=x", "RS_TRUNCATE_LENGTH=40x"), (FAILS, "Name\nm1\nm2\n")),
-    },
-}
+class Releases:
+    """Makes each recording once."""
+
+    def __init__(self, holdfastd, holdfast):
+        self.this_build = holdfastd, holdfast
+        self.interface, self.recording, self.inputs = map(functools.cache, (self.interface, self.recording, self.inputs))
+
+    def programs(self, release):
+        if release == THIS_BUILD:
+            return self.this_build
+        daemon = pathlib.Path(last_release(self.this_build[0], release))
+        return str(daemon), str(daemon.with_name(f"holdfast-{release}"))
+
+    def interface(self, release):
+        return read_interface(self.programs(release)[1], release)
+
+    def recording(self, release, earlier):
+        return record_release(*self.programs(release), self.interface(earlier))
+
+    def differences(self, old, new):
+        return differences(self.recording(old, old).results, self.recording(new, old).results)
+
+    def inputs(self, release):
+        if release == AS_JSON:
+            return record_script(inputs, *self.this_build, RS_VALUES="json").results
+        return record_script(inputs, *self.programs(release)).results
 
 
-def stable_part(result, field):
-    """Leaves out what a server generates, and fields that releases may add."""
-    if isinstance(result, list):
-        return [stable_part(one, field) for one in result]
-    if isinstance(result, dict) and "Validated" in result:
-        return result[field] if field else {name: result[name] for name in ("Name", "Description", "Params", "Profiles", "Meta")}
-    return result
+@pytest.fixture(scope="module")
+def releases(holdfastd, holdfast):
+    return Releases(holdfastd, holdfast)
 
 
-def run_script(daemon, holdfast, settings):
-    """Returns the results by name, and the names of the commands that gave a warning."""
-    results, warned = {}, set()
-    with Workplace(daemon) as place:
-        node, folder = place.node().start(), place.path / "work"
-        folder.mkdir()
-        for name, content in FILES.items():
-            (folder / name).write_bytes(content)
-
-        def run(name, *words, field=None, variables=None):
-            environment = {"HOME": str(place.path), "RS_ENDPOINT": url_of(node), **settings, **(variables or {})}
-            done = subprocess.run([holdfast, "--insecure", *words], env=environment, cwd=folder, input="typed\n", text=True,
-                                  capture_output=True, timeout=DEADLINE, check=False)
-            expect(done.returncode in ((0, 1) if name else (0,)), f"{holdfast} {words} exited with {done.returncode}: {done.stderr}")
-            if name is None:
-                return
-            expect(name not in results, f"two commands are named {name}")
-            try:
-                results[name] = FAILS if done.returncode else stable_part(json.loads(done.stdout), field)
-            except json.JSONDecodeError:
-                results[name] = done.stdout
-            if "warning: " in done.stderr:
-                warned.add(name)
-
-        script(run)
-        node.terminate()
-    return results, warned
+def expect_none(problems):
+    if problems:
+        pytest.fail("\n".join(problems), pytrace=False)
 
 
-def compare(title, old, new, listed):
-    def text(result):  # in Python, False equals 0
-        return json.dumps(result, sort_keys=True)
-
-    found = {name: (old[name], new[name]) for name in old if text(old[name]) != text(new[name])}
-    wrong = [f"{name!r}: expected {listed.get(name, 'no difference')}, found {found.get(name, 'no difference')}"
-             for name in sorted(found.keys() | listed.keys()) if text(found.get(name)) != text(listed.get(name))]
-    expect(not wrong, "\n".join([title, *wrong]))
-    print(f"{title}: {len(old)} results, {len(found)} expected differences")
+@pytest.mark.parametrize(("old", "new"), CONSECUTIVE)
+def test_every_command_and_route_succeeds(releases, old, new):
+    expect_none(uncovered(releases.interface(old).required(), releases.recording(old, old), listed_exceptions(old)))
 
 
-def main():
-    daemon, holdfast = map(os.path.abspath, sys.argv[1:3])
-    release = sys.argv[3]
-    old_daemon = pathlib.Path(last_release(daemon, release))
-    old, _ = run_script(str(old_daemon), old_daemon.with_name(f"holdfast-{release}"), {})
-    new, warned = run_script(daemon, holdfast, {})
-    compare(release, old, new, DIFFERENCES[release] | (MEANINGS if release == "0.2.0" else {}))
-    expect(MEANINGS.keys() <= warned, f"no warning for {MEANINGS.keys() - warned}")
-    as_json, warned = run_script(daemon, holdfast, {"RS_VALUES": "json"})
-    compare("this build with RS_VALUES=json", as_json, new, MEANINGS)
-    expect(not MEANINGS.keys() & warned, f"a warning despite RS_VALUES for {MEANINGS.keys() & warned}")
+@pytest.mark.parametrize(("old", "new"), CONSECUTIVE)
+def test_every_difference_is_listed(releases, old, new):
+    expect_none(unexplained(releases.differences(old, new), listed_differences(old, new)))
 
 
-if __name__ == "__main__":
-    main()
+def test_finds_the_known_breaks_of_0_5_0(releases):
+    found = releases.differences("0.4.0", "0.5.0")
+    expect_none([f"not found: {change}" for change in KNOWN_BREAKS if not any(matches(change, line) for line in found)])
+
+
+@pytest.mark.parametrize("old", ["0.2.0", "0.3.0", "0.4.0", "0.5.0", AS_JSON])
+def test_inputs_keep_their_meaning(releases, old):
+    found = differences(releases.inputs(old), releases.inputs(THIS_BUILD))
+    expect_none(unexplained(found, listed_differences(old, THIS_BUILD, "input_differences.toml")))
+
+
+def test_inputs_with_two_meanings_warn_unless_one_is_chosen(releases):
+    default, as_json = releases.inputs(THIS_BUILD), releases.inputs(AS_JSON)
+    ambiguous = [name for name in default if differences({name: as_json[name]}, {name: default[name]})]
+    assert ambiguous
+    assert [name for name in ambiguous if "warning: " not in default[name]["errors"]] == []
+    assert [name for name in ambiguous if "warning: " in as_json[name]["errors"]] == []
