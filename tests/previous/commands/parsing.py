@@ -68,11 +68,11 @@ def parse_summary(text):
         return table
     summary = {}
     for lines in (section.splitlines() for section in text.split("\n\n")):
-        cells = [re.split(COLUMN_GAP, line, maxsplit=1) for line in lines]
+        fields = dict(found.groups() for line in lines if (found := re.fullmatch(rf"([A-Za-z][\w./-]*){COLUMN_GAP}(.*)", line)))
         if len(lines) > 1 and re.fullmatch(r"\w+:", lines[0]):
             summary[lines[0][:-1]] = table_rows(lines[1:], COLUMN_GAP) or lines[1:]
-        elif lines and all(len(pair) == 2 and pair[0] for pair in cells) and len(dict(cells)) == len(cells):
-            summary |= dict(cells)
+        elif lines and len(fields) == len(lines):
+            summary |= fields
         else:
             return None
     return "summary", summary
