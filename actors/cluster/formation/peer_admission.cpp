@@ -30,11 +30,11 @@ std::string one_line(const msg::cluster_answer& refusal) {
 void report_header_as_secret(const std::string& file) {
   msg::log_line("shared_secret_was_comment")
       .with("file", file)
-      .journal(
-          fmt::format("An earlier release took the comment in line 1 of {} for the shared secret, so any "
-                      "host could join. Check the members with holdfast ha peers, and check that "
-                      "all hosts have the same secret below the comment.",
-                      file))
+      .journal(fmt::format(
+          "An earlier release took the comment in line 1 of {} for the shared secret, so any "
+          "host could join. Check the members with holdfast ha peers, and check that "
+          "all hosts have the same secret below the comment. Removing the comment ends this message.",
+          file))
       .warn();
 }
 

@@ -27,11 +27,18 @@ bool begins_like_comment(std::string_view line) {
   return line.starts_with('#') || line.starts_with(';') || line.starts_with("//");
 }
 
+bool may_be_comment(std::string_view line) {
+  return begins_like_comment(line) && has_inner_blank(line);
+}
+
+bool is_one_word(const numbered_line& line) {
+  return !has_inner_blank(line.text);
+}
+
 /// Whether the secret may be among the `later` lines instead. A passphrase with notes below it, as password managers
 /// print it, differs from a sentence above a secret only in that each note has a blank.
 bool may_be_header(std::string_view line, std::span<const numbered_line> later) {
   const auto word = to_lower(trim(line));
-  const auto is_one_word = [](const numbered_line& one) { return !has_inner_blank(one.text); };
   return begins_like_comment(word) || word.ends_with(':') || (word.starts_with('[') && word.ends_with(']')) ||
          word.starts_with("$ansible_vault;") || word.starts_with("-----begin") || word == "{" ||
          word == "password" || word == "secret" || word == "token" ||
@@ -55,20 +62,34 @@ secret_line find_secret(std::string_view bytes, std::string_view source) {
     if (!trim(line).empty() && !is_comment_line(line) && (candidates.empty() || !begins_like_comment(line)))
       candidates.push_back({line, number});
   }
-  if (candidates.empty())
+  // A template whose variable is unset leaves an empty line below its header.
+  if (candidates.empty() || (candidates.size() == 1 && may_be_comment(candidates.front().text) &&
+                             std::string_view(text).substr(first.size()).starts_with("\n\n")))
     throw input_error(fmt::format("{} has only comments; write the secret on a line of its own", source));
   const auto& [secret, number] = candidates.front();
   const auto later = std::span(candidates).subspan(1);
-  if (!later.empty() && (number > 1 || may_be_header(secret, later)))
+  // Line 1 has always been the secret. Below a comment, nothing doubtful needs to be accepted.
+  if (number > 1 &&
+      (secret.starts_with('#') || secret.starts_with(';') || secret.find(": ") != std::string_view::npos))
+    throw input_error(
+        fmt::format("{}, line {}: looks like a comment or a note; if it is the secret, remove the "
+                    "lines above it",
+                    source, number));
+  if (!later.empty() &&
+      (may_be_header(secret, later) || (number > 1 && std::ranges::any_of(later, is_one_word))))
     throw input_error(
         fmt::format("{}: the secret could be on line {} or on line {}; remove the other lines, or "
                     "begin them with # and a space",
                     source, number, later.front().number));
   secret_line out{.text = std::string(secret), .number = number};
-  if (!later.empty())
-    out.warning = fmt::format("{}: line 1 is the secret, and line {} is ignored; remove it, or begin it with "
-                              "# and a space",
-                              source, later.front().number);
+  if (may_be_comment(secret) || secret.find(" #") != std::string_view::npos)
+    out.warning =
+        fmt::format("{}: all of line {} is the secret, although it seems to have a comment", source, number);
+  else if (!later.empty())
+    out.warning =
+        fmt::format("{}: line {} is the secret, and line {} is ignored; remove it, or begin it with "
+                    "# and a space",
+                    source, number, later.front().number);
   return out;
 }
 

@@ -116,6 +116,6 @@ def test_a_join_token_below_a_header(place, holdfast):
     first.start(), second.start()
     assert run(holdfast, first, "ha", "init", "--load-balancer", Cluster.virtual).returncode == 0
     token = run(holdfast, first, "ha", "join-token").stdout.decode()
-    done = run(holdfast, second, "ha", "join", write_file(place.path / "token", f"{HEADER}\n{token}"))
+    done = run(holdfast, second, "ha", "join", write_file(place.path / "token", f"{HEADER}\n{token}#end\n"))
     assert done.returncode == 0, done.stderr
     wait_for(lambda: is_formed([first, second]), 30, "the cluster")

@@ -32,7 +32,8 @@ TEST_CASE("input: a secret may look like a comment") {
     CHECK(find_secret(secret + "\n", "it").text == secret);
   }
   CHECK(find_secret("#hunter2\n# note\n", "it").text == "#hunter2");
-  CHECK(find_secret("# note\n#hunter2\n", "it").text == "#hunter2");
+  for (const auto* doubtful : {"#1 in the world\n", "s3cret # since May\n"})
+    CHECK(find_secret(doubtful, "it").warning.ends_with("it seems to have a comment"));
 }
 
 TEST_CASE("input: notes below a secret give a warning") {
@@ -40,6 +41,7 @@ TEST_CASE("input: notes below a secret give a warning") {
     const auto found = find_secret(secret + "\nurl: example.org\n", "it");
     CHECK(found.text == secret);
     CHECK(found.warning.starts_with("it: line 1 is the secret, and line 2 is ignored"));
+    CHECK(find_secret("# note\n" + secret + "\nurl: example.org\n", "it").text == secret);
   }
 }
 
@@ -47,7 +49,8 @@ TEST_CASE("input: a header is never the secret") {
   for (const std::string text :
        {"# Ansible managed\n", "####\n# site 1\n####\n\n", "This file is managed by Puppet", "#site\ns3cret",
         "The secret of site 1\ns3cret", "[cluster]\ns3cret", "password\ns3cret", "secret:\n  s3cret",
-        "$ANSIBLE_VAULT;1.1;AES256\n6162\n", "# old and new\none\ns3cret"}) {
+        "$ANSIBLE_VAULT;1.1;AES256\n6162\n", "# old and new\none\ns3cret", "#Secret of site 1\n\n",
+        "# note\n#old-password\n\n", "# note\n\nurl: example.org\n"}) {
     CAPTURE(text);
     CHECK_THROWS_AS((void)find_secret(text, "it"), input_error);
     CHECK(header_line(text, "it") == text.substr(0, text.find('\n')));

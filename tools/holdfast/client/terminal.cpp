@@ -42,7 +42,7 @@ std::string read_through_first_secret() {
     if (bytes.starts_with("\xff\xfe") && std::cin.peek() == 0) // the other half of a line end in UTF-16
       bytes += static_cast<char>(std::cin.get());
     const auto text = util::decode_text(bytes, "standard input");
-    if (text == "\n" || !util::trim(util::without_comment_lines(text)).empty())
+    if (text == "\n" || !util::trim(util::without_comment_lines(text, util::is_comment_line)).empty())
       break;
   }
   if (bytes.empty())

@@ -159,7 +159,9 @@ void review_spelling(input_text input, const value& stored, const param_traits& 
                      const warning_sink& warn) {
   if (stored.IsString()) {
     const auto text = string_of(stored);
-    const auto rest = util::without_comment_lines(text);
+    if (param.secure && input.text.empty() && input.types == value_types::unset)
+      warn("the secure value is an empty string; check that it was filled in, or give --as-json to confirm");
+    const auto rest = util::without_comment_lines(text, util::is_comment_line);
     if (param.secure && !input.is_literal && rest != text && util::trim(rest).find('\n') == std::string::npos)
       warn(input.source + " has a comment, which is stored as a part of the secure value; remove it unless "
                           "that is intended");

@@ -10,7 +10,7 @@ namespace holdfast::util {
 struct secret_line {
   std::string text;       ///< with its blanks
   std::size_t number = 1; ///< of its line
-  std::string warning{};  ///< about ignored lines that are no comments; quotes none of them
+  std::string warning{};  ///< about a doubtful part of the file; quotes nothing
 };
 
 /// The first line of decode_text() that is no comment. Throws input_error if there is none, if line 1 is empty, or
