@@ -5,6 +5,7 @@
 #include "store/backup_jobs.hpp"
 #include "store/backup_record.hpp"
 #include "util/log_line.hpp"
+#include "util/shell_word.hpp"
 #include "util/utf8.hpp"
 #include "util/utf8_repair.hpp"
 
@@ -96,17 +97,17 @@ awaitable<net::http_response> delete_backup_job(request_context& ctx, system_ser
 } // namespace
 
 void report_backup_jobs(const msg::object_view& view, std::uint64_t now_ms) {
-  std::vector<std::string> failed;
+  std::vector<std::string> failed; // with names as `backup forget` takes them
   std::vector<std::string> overdue;
   for (const auto& job : expected_backups(view)) {
     const auto last = static_cast<std::time_t>((job.made_ms != 0 ? job.made_ms : job.since_ms) / 1000);
     // The finding backup-old covers the age of a timer that has no limit of its own.
     const bool covered = job.made_ms != 0 && !view.get(msg::cluster_prefix, job.key());
     if (!job.error.empty())
-      failed.push_back(fmt::format("the backup {} failed: {}", job.name, job.error));
+      failed.push_back(fmt::format("the backup {} failed: {}", util::shell_word(job.name), job.error));
     else if (job.is_overdue(now_ms) && !covered)
-      overdue.push_back(
-          fmt::format("the backup {} has not succeeded since {:%FT%TZ}", job.name, fmt::gmtime(last)));
+      overdue.push_back(fmt::format("the backup {} has not succeeded since {:%FT%TZ}",
+                                    util::shell_word(job.name), fmt::gmtime(last)));
   }
   msg::log_line("backup_job_failed").track(fmt::to_string(fmt::join(failed, "; ")));
   msg::log_line("backup_job_overdue").track(fmt::to_string(fmt::join(overdue, "; ")));

@@ -61,7 +61,9 @@ def test_the_remedy_for_a_missing_image(place, node, shell, name):
 
 
 def test_the_commands_after_a_restore(place, shell):
-    shell("holdfast backup run daily.12:30 --once")
+    assert "remote" not in shell("holdfast backup run daily.12:30 --once")
+    assert "not a remote location" in shell("holdfast backup run 's3:2027 backups' --once")
+    shell(re.search("see (holdfast .*)", shell("holdfast restore 's3:2027 backups' --branch 9 --base-root new", status=1))[1])
     report = shell("holdfast restore daily.12:30 --base-root \"$PWD/it's a root\"")
     for pattern in (r"run: holdfastd (--base-root .*)", r"run: (RS_BASE_ROOT=.*) holdfast users"):
         assert shell("printf '[%s]' " + re.search(pattern, report)[1]).endswith(f"{place.path}/it's a root]")

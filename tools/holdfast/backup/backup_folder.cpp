@@ -6,6 +6,7 @@
 #include "tools/holdfast/client/running_digest.hpp"
 #include "util/json_text.hpp"
 #include "util/paths.hpp"
+#include "util/shell_word.hpp"
 
 #include <fmt/format.h>
 
@@ -68,6 +69,10 @@ void require_local_directory(const std::string& path) {
   if (const auto error = util::remote_path_error(path); !error.empty())
     throw failure{error + ". Backups are copied to and from other sites with a tool such as rclone: see "
                           "operate/backup.md in the manual"};
+}
+
+std::string backup_command(std::string_view verb, const std::string& folder) {
+  return "holdfast backup " + std::string(verb) + ' ' + util::shell_operand(folder);
 }
 
 std::string with_checksum(std::string object) {

@@ -48,6 +48,8 @@ struct empty_source : folder_failure {
 
 /// Throws failure for a URL or another remote location (util::remote_path_error).
 void require_local_directory(const std::string& path);
+/// For messages: `holdfast backup VERB FOLDER`.
+[[nodiscard]] std::string backup_command(std::string_view verb, const std::string& folder);
 
 /// A log without a hole.
 struct backup_run {

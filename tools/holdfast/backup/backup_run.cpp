@@ -234,9 +234,9 @@ private:
       auto found = scan_content(wish_.folder, run, store);
       const bool head = &run == head_run(record);
       if (!found.log.error.empty() && head)
-        throw folder_failure{found.log.error + ". See holdfast backup verify"};
+        throw folder_failure{found.log.error + ". See " + backup_command("verify", wish_.folder)};
       if (!found.log.error.empty())
-        tell("warning: " + found.log.error + ". See holdfast backup verify");
+        tell("warning: " + found.log.error + ". See " + backup_command("verify", wish_.folder));
       if (head)
         key_warning_ = recovery_warning(wish_.folder, record, *found.log.state);
       for (auto& [id, use] : found.uses) {

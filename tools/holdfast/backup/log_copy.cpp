@@ -110,8 +110,8 @@ void log_copy::open_run(std::uint64_t number) {
   log_ = std::move(log->instance);
   if (!log->report.rotten())
     return;
-  options_.tell(fmt::format("{} is corrupt ({}): a new run begins. See holdfast backup verify",
-                            run_path(options_.folder, number), log->report.damages.front().what));
+  options_.tell(fmt::format("{} is corrupt ({}): a new run begins. See {}", run_path(options_.folder, number),
+                            log->report.damages.front().what, backup_command("verify", options_.folder)));
   next_run();
 }
 
@@ -130,7 +130,7 @@ void log_copy::recall() {
   watch.content = options_.wants;
   const auto found = replay_run(run_path(options_.folder, number_), {}, watch);
   if (!found.error.empty()) {
-    options_.tell(found.error + ": a new run begins. See holdfast backup verify");
+    options_.tell(found.error + ": a new run begins. See " + backup_command("verify", options_.folder));
     return next_run();
   }
   found.state->scan(msg::cluster_prefix, {}, [this](std::string_view key, const msg::object_ref& object) {

@@ -336,7 +336,8 @@ void require_complete(const restore_wish& wish, const std::vector<std::string>& 
   for (const auto& line : lost)
     lines += "\n  " + printable(line);
   throw failure{"the restore would be incomplete, so nothing was written:" + lines +
-                "\n`holdfast backup list` shows the restorable ranges; --partial restores everything else"};
+                "\n`" + backup_command("list", wish.folder) +
+                "` shows the restorable ranges; --partial restores everything else"};
 }
 
 void restore_node(const restore_wish& wish, std::ostream& out) {

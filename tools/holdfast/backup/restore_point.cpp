@@ -25,7 +25,8 @@ public:
       std::ranges::sort(branch.second, std::greater{},
                         [](const backup_run& run) { return std::pair(run.last, run.number); });
     if (branches_.empty())
-      throw failure{fmt::format("{} has no branch {}: see holdfast backup list", folder, only_branch)};
+      throw failure{
+          fmt::format("{} has no branch {}: see {}", folder, only_branch, backup_command("list", folder))};
   }
 
   [[nodiscard]] restore_point latest() const { return at_index(newest(), newest().front().last); }
@@ -105,7 +106,8 @@ private:
   [[nodiscard]] restore_point before_corruption(const run_list& runs, const std::string& error,
                                                 std::uint64_t readable) const {
     if (readable == 0)
-      throw failure{error + ". Use another copy of the backup, or another branch: see holdfast backup list"};
+      throw failure{error + ". Use another copy of the backup, or another branch: see " +
+                    backup_command("list", folder_)};
     if (!partial_)
       throw failure{fmt::format(
           "{0}. The entries after index {1} are missing. Use another copy of the backup, or restore "
@@ -160,9 +162,9 @@ private:
   }
 
   [[noreturn]] void refuse_early() const {
-    throw failure{
-        fmt::format("the folder does not go back that far: it begins at index {}. See holdfast backup list",
-                    std::ranges::min(newest(), {}, &backup_run::first).first)};
+    throw failure{fmt::format("the folder does not go back that far: it begins at index {}. See {}",
+                              std::ranges::min(newest(), {}, &backup_run::first).first,
+                              backup_command("list", folder_))};
   }
 
   [[noreturn]] void refuse_index(std::uint64_t index) const {
@@ -197,7 +199,8 @@ restore_point find_restore_point(const std::string& folder, const backup_record&
                                        out.run.branch, head.branch));
   else if (head.branch > 1 && head_run(record, head.branch - 1) != nullptr)
     out.warnings.emplace_back(
-        "the folder also has an abandoned branch with writes that this one lacks: see holdfast backup list");
+        "the folder also has an abandoned branch with writes that this one lacks: see " +
+        backup_command("list", folder));
   const bool open_ended = !to.index && !out.log.at_time && out.run.number == head.number &&
                           to.time_ms.value_or(UINT64_MAX) > head.until_ms;
   if (!record.unconfirmed || !open_ended)

@@ -9,6 +9,7 @@
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/output/command_output.hpp"
 #include "util/json_text.hpp"
+#include "util/paths.hpp"
 #include "util/values.hpp"
 
 #include <chrono>
@@ -49,8 +50,22 @@ std::string read_backup_periods(run_words& words, const context& c) {
   return {};
 }
 
+/// A name such as s3:2027 is a local directory, but may have been meant for rclone or rsync. A time such as 12:30 is not.
+void warn_of_remote_name(const std::string& folder, const context& c) {
+  const auto name = folder.substr(0, folder.find('/'));
+  const auto colon = name.find(':');
+  std::error_code unreadable;
+  if (colon == std::string::npos || !util::remote_path_error(folder).empty() || std::filesystem::exists(name, unreadable))
+    return;
+  const auto hour = colon < 2 ? std::string() : name.substr(colon - 2, 2);
+  const auto minute_end = std::min(name.find_first_not_of("0123456789", colon + 1), name.size());
+  if (hour.empty() || hour.find_first_not_of("0123456789") != std::string::npos || minute_end - colon != 3)
+    c.warnings()(folder + " is a new directory on this host, not a remote location. Put ./ before it to confirm");
+}
+
 void start_backup(run_words words, context& c) {
   auto& job = words.job;
+  warn_of_remote_name(job.wish.folder, c);
   job.config = c.config;
   if (!words.from.empty())
     job.config.endpoints = words.from;
