@@ -63,11 +63,13 @@ def test_apply_reports_a_removal(site):
 
 def test_apply_warns_where_the_meaning_stays(site):
     for body, name, stored, warning in (("pin: &4kT 9x", "pin", "9x", "line 4: Params.pin begins with a YAML anchor"),
+                                        ("pin: 4k #T9x", "pin", "4k", "line 4: Params.pin ends before a #"),
                                         ('pin: ""', "pin", "", "an empty string replaces the secret in Params.pin"),
                                         ("login: {pass: }", "login", {"pass": None}, "line 4: Params.login.pass has no value")):
         said = site.apply(f"Params:\n  {body}\n").stderr
         assert warning in said and "4kT" not in said and site.param(name) == stored
-    assert site.apply("Params: {a: &x one, b: *x}").stderr == ""
+    assert site.apply("Params:\n  a: &x one #note\n  b: *x\n  pin: 4k # note\n").stderr == ""
+    assert "empty string" in site.run("profiles", "set", "bmc", "param", "pin", "to", "").stderr
 
 
 def test_update_warns_of_a_key_without_a_value(site):
@@ -94,7 +96,7 @@ def test_repeated_json_keys(site):
 
 def test_values_that_do_not_print_as_written(site):
     for written, kind, printed in (("1.30", "number", "1.3"), ("2.0", "number", "2"), ("012345", "number", "5349"),
-                                   ("1_000", "number", "1000"), ("NO", "boolean", "false")):
+                                   ("20270104.1", "number", "2.02701041e+07"), ("NO", "boolean", "false")):
         wanted = f"kube/version: {written}` is stored as the {kind} {printed}"
         assert f"line 4: `Params.{wanted}" in site.apply(f"Params:\n  kube/version: {written}\n").stderr
         assert wanted in site.run("profiles", "update", "bmc", f"Params: {{kube/version: {written}}}").stderr
@@ -110,12 +112,16 @@ def test_values_that_do_not_print_as_written(site):
 def test_no_warning_where_nothing_is_lost(site):
     done = site.apply("Meta: {v: 1.30}\nParams: {pin: 012345, release: 1.30, a: 1.5, b: true, c: '1.30', d: 1234e56, e: -7}")
     assert done.stderr == "" and [site.param(name) for name in ("pin", "release")] == ["012345", "1.30"]
-    assert site.run("params", "create", "{Name: flag, Secure: yes}").stderr == ""
+    assert site.run("params", "create", "{Name: share, Secure: no, Schema: {type: number, minimum: 0.0}}").stderr == ""
+    assert site.apply("Params: {share: 0.50}").stderr == ""
+    site.apply("Params: {v: 2.0, w: 1234567.5}")
+    assert site.run("apply", "-", "--kind", "profiles", typed=site.run("profiles", "show", "bmc").stdout).stderr == ""
 
 
 def test_warnings_show_no_secret(site):
     for said in (site.apply("Params: {code: 077.70}").stderr, site.apply("Params: {db/password: 077.70}").stderr,
-                 site.run("profiles", "set", "bmc", "param", "code", "to", "77.70").stderr,
+                 site.run("profiles", "set", "bmc", "param", "code", "to", "077.70").stderr,
+                 site.apply("Params: {root_pass: 0777, login: {api-key: 0777}}").stderr,
                  site.run("profiles", "update", "bmc", "Params: {db/password: 77.70}").stderr,
                  site.run("params", "create", "{Name: other, Secure: true, Schema: {default: 77.70}}").stderr):
         assert "does not print as it was written" in said and "77" not in said

@@ -169,11 +169,13 @@ void apply_run::prepare(declared_object& declared) {
 void apply_run::review(apply_item& item) {
   auto& declared = item.declared;
   const auto* params = json::object_at(declared.fields, "Params");
-  std::erase_if(declared.doubts, [params](const value_doubt& one) {
-    const auto* given =
-        params != nullptr && !one.place.param.empty() ? json::member(*params, one.place.param) : nullptr;
+  std::erase_if(declared.doubts, [&](const value_doubt& one) {
+    const auto& param = one.place.param;
+    const auto* given = params != nullptr && !param.empty() ? json::member(*params, param) : nullptr;
+    // prepare() has kept the text, or the param can have no text.
     return one.why == value_doubt::cause::changed_text && given != nullptr &&
-           given->IsString(); // by prepare()
+           (given->IsString() || (one.place.inner.empty() && one.is_only_spelling() &&
+                                  traits_of(definition(param).object).type == param_traits::wanted::other));
   });
   const auto is_readable_by_all = [this](const std::string& param) {
     const auto& known = definition(param);
@@ -431,7 +433,7 @@ void apply_run::write(apply_item& item) {
       if (!creates)
         item.effects = effective_changes(sent, result);
       for (const auto& one : changes_of(item.declared, result))
-        if (!one.needs_sealing && one.after && !is_unset_text(*one.after))
+        if (!one.needs_sealing && one.after && !is_unset_text(*one.after) && one.key != "feature-flags")
           item.warnings.push_back("the server stored " + one.name() +
                                   " with another value than the file has");
     }

@@ -309,7 +309,10 @@ void report_overridden(const value& unchanged, const value& result, const warnin
               ? fmt::format("{} as {} instead of {}", json::text(name), to_compact(*now), to_compact(given))
               : fmt::format("another {}", json::text(name)));
   if (!names.empty())
-    warn(fmt::format("because of the other changes, the server stored {}", fmt::join(names, ", ")));
+    warn(fmt::format("because of the other changes, the server stored {}", fmt::join(names, ", ")) +
+         (json::flag_at(unchanged, "Runnable") && !json::flag_at(result, "Runnable")
+              ? ". Reboot the machine unless its agent does, and the new system sets Runnable"
+              : ""));
 }
 
 } // namespace holdfast::cli

@@ -21,6 +21,7 @@ struct value_doubt {
     changed_text, ///< a number or boolean that does not print as it was written
     no_value,
     unused_anchor, ///< `&a b` may have been meant as text
+    ends_at_hash,  ///< reported only for a secret
   };
   cause why = cause::no_value;
   value_place place;
@@ -29,6 +30,8 @@ struct value_doubt {
   std::string stored{};
 
   [[nodiscard]] bool is_boolean() const { return stored == "true" || stored == "false"; }
+  /// Whether the text is stored as the boolean or number that it means to anybody, such as `True` or `0.50`.
+  [[nodiscard]] bool is_only_spelling() const;
 };
 
 class value_review {

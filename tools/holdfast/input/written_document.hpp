@@ -14,6 +14,7 @@ struct written_scalar {
   std::size_t line = 0;
   bool is_plain = false; ///< YAML without quotes or a tag, so that the text decides the type
   bool has_unused_anchor = false;
+  bool ends_at_hash = false; ///< as in `a #b`, where the comment may have been meant as text
 
   /// A YAML key without a value, as opposed to a written null.
   [[nodiscard]] bool is_omitted() const { return is_plain && text.empty(); }

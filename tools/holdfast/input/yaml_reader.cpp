@@ -136,10 +136,24 @@ private:
                                             : data.sequence_start.anchor);
     auto made = is_scalar ? add_scalar(scalar()) : is_map ? mapping(depth) : sequence(depth);
     if (is_scalar)
-      out_.scalars.back().has_unused_anchor = !anchor.empty();
+      note_decoration(out_.scalars.back(), anchor);
     if (!anchor.empty())
       anchors_[anchor].CopyFrom(made, alloc());
     return made;
+  }
+
+  void note_decoration(written_scalar& scalar, const std::string& anchor) {
+    scalar.has_unused_anchor = !anchor.empty();
+    // libyaml's offsets count characters, so the place of the comment is found by its line.
+    for (; searched_lines_ < scalar.line && !unsearched_.empty(); ++searched_lines_) {
+      const auto line = unsearched_.substr(0, unsearched_.find('\n'));
+      unsearched_.remove_prefix(std::min(line.size() + 1, unsearched_.size()));
+      const auto hash = line.find(" #");
+      const bool lacks_blank =
+          hash != std::string_view::npos && hash + 2 < line.size() && line[hash + 2] != ' ';
+      before_hash_ = lacks_blank ? line.substr(0, hash) : "";
+    }
+    scalar.ends_at_hash = scalar.is_plain && !before_hash_.empty() && before_hash_.ends_with(scalar.text);
   }
 
   void count_aliased(const value& v, int depth) {
@@ -267,6 +281,9 @@ private:
   }
 
   std::string_view text_;
+  std::string_view unsearched_ = text_; ///< for comments
+  std::size_t searched_lines_ = 0;
+  std::string_view before_hash_; ///< of the last of those lines
   const std::string& source_;
   yaml_scalars scalars_;
   const warning_sink& warn_;
