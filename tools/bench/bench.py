@@ -116,7 +116,7 @@ def check_needs(options, peers):
             sys.exit(text)
         print(text, file=sys.stderr)
     chosen = set(options.only.split(","))
-    needed = ["keepalived"] if "vip" in chosen else []
+    needed = ["keepalived"] if chosen & {"vip", "presets"} else []
     # The rows of the excepted sections need no peer, or say what is missing.
     needed += ["etcd", "etcdctl"] if chosen & {"failover", "kv"} else []
     needed += ["etcd", "etcdctl", "wrk"] if chosen - {"targets", *manual_sections(), *GENERATED} else []

@@ -1,6 +1,8 @@
 """Which rows of a run the manual shows, and in which tables. report.py fills them in."""
 from typing import NamedTuple
 
+from vrrp_timing import advert_ms, matched_peer
+
 OURS, THEIRS, RATIO, RELATIVE = "{ours}", "{theirs}", "{ratio}", "{ours} ({ratio})"
 CPU = "CPU per request, all members"
 
@@ -44,7 +46,8 @@ def distant(label: str, name: str) -> Row:
 
 
 def key_requests(verb: str) -> Row:
-    return ["Keys, against etcd", "", Figure("kv", f"{verb}, 64 clients", "etcd*"), Figure("kv", f"{verb}, 64 clients/{CPU}", "etcd*")]
+    return ["Keys, 64 connections, against etcd", "",
+            *(Figure("kv", name, "etcd*") for name in (f"{verb}, 64 clients", f"{verb}, 64 clients/{CPU}"))]
 
 
 def etcd_client(label: str, verb: str) -> Row:
@@ -59,12 +62,12 @@ def failover(label: str, name: str) -> Row:
             *(Figure("failover", name, peer, "{theirs} ({ratio})") for peer in ("etcd", EQUAL))]
 
 
-DEFAULTS, TUNED = "keepalived, defaults", "keepalived, adverts every 0.1 s"
+DEFAULTS, MATCHED, MATCHED_LAN = "keepalived, defaults", matched_peer("default"), matched_peer("lan")
 
 
 def vip(label: str, fault: str, what: str = "until the next write") -> Row:
     return [label, Figure("vip", f"{fault}, {what}", DEFAULTS, OURS),
-            *(Figure("vip", f"{fault}, {what}", peer, THEIRS) for peer in (DEFAULTS, TUNED))]
+            *(Figure("vip", f"{fault}, {what}", peer, THEIRS) for peer in (DEFAULTS, MATCHED))]
 
 
 def fleets(label: str, name: str, text: str = RELATIVE) -> Row:
@@ -91,30 +94,33 @@ def pairs(label: str, name: str, tls: bool = True) -> Row:
 
 UPLOAD, JOIN = "upload of 1 GiB until durable, 1 Gbit/s", "a new member has *"
 DOWNLOADS, WATCHED = "three downloads from three members, 1 Gbit/s", "put until 1,000 watchers have it, p50"
+PARTITION = "partition, until the next write"
 PRESETS = ("lan", "default", "wan")
 
 TABLES = {
     "headline": Table(["Measurement", "{holdfast}", "Peer", "Ratio"], [
-        headline("Key puts, 64 clients", "kv", "key put, 64 clients", "etcd*", "{etcd}"),
-        headline("Linearizable key gets", "kv", "linearizable key get, 64 clients", "etcd*", "{etcd}"),
+        headline("Key puts, 64 connections", "kv", "key put, 64 clients", "etcd*", "{etcd}, 1 or 64 connections"),
+        headline("Linearizable key gets, 64 connections", "kv", "linearizable key get, 64 clients", "etcd*", "{etcd}, 1 or 64 connections"),
         headline("Failover after `kill -9`", "failover", KILLED, "etcd", "{etcd}, defaults"),
         headline("The same, equal election timeouts", "failover", KILLED, EQUAL, "{etcd}"),
-        headline("Virtual IP failover, partition", "vip", "partition, until the next write", DEFAULTS, "{keepalived}"),
-        headline("The same, `--timing lan`", "presets", "lan: partition to the next write", TUNED, "{keepalived}, tuned"),
-        headline("Service takeover, partition", "services", "service takeover after a partition", "Pacemaker", "{Pacemaker}"),
+        headline("Virtual IP failover, partition", "vip", PARTITION, DEFAULTS, "{keepalived}, defaults"),
+        headline("The same, equal stall tolerance", "vip", PARTITION, MATCHED, f"{{keepalived}}, {advert_ms('default')} ms adverts"),
+        headline("The same with `--timing lan`, equal stall tolerance", "presets", "lan: partition to the next write", MATCHED_LAN,
+                 f"{{keepalived}}, {advert_ms('lan')} ms adverts"),
+        headline("Service takeover, partition", "services", "service takeover after a partition", "Pacemaker", "{Pacemaker}, defaults"),
         headline("Lock hand-off", "kv", "lock hand-off to one waiter", "etcd*", "{etcd}"),
-        headline("Object puts, one node", "redis", "put, 64 clients, 1 member(s)", "Redis*", "{Redis}"),
+        headline("Validated object puts, one node, 64 connections", "redis", "put, 64 clients, 1 member(s)", "Redis*", "{Redis}, `SET`"),
         headline("Durable 1 GiB upload", "files-links", UPLOAD, "one TLS*", "one TLS stream")]),
     "puts": Table(["Puts", "Latency (µs)", "Per second", "CPU (µs)"], [
-        requests("Objects, against etcd", "grpc-three", "put"),
+        requests("Objects, 64 connections, against etcd", "grpc-three", "put"),
         key_requests("key put"),
-        requests("etcd port, against etcd", "etcd-port", "put", suffix=""),
-        requests("Objects, against NATS", "nats", "put", "NATS*"),
-        requests("Objects, against Redis", "redis", "put", "Redis*", ", 1 member(s)")]),
+        requests("etcd port, 1 or 64 connections, against etcd", "etcd-port", "put", suffix=""),
+        requests("Objects, 64 connections, against NATS", "nats", "put", "NATS*"),
+        requests("Objects, 64 connections, against Redis `SET`", "redis", "put", "Redis*", ", 1 member(s)")]),
     "gets": Table(["Linearizable gets", "Latency (µs)", "Per second", "CPU (µs)"], [
-        requests("Objects, against etcd", "grpc-three", "linearizable get"),
+        requests("Objects, 64 connections, against etcd", "grpc-three", "linearizable get"),
         key_requests("linearizable key get"),
-        requests("etcd port, against etcd", "etcd-port", "linearizable get", suffix="")]),
+        requests("etcd port, 1 or 64 connections, against etcd", "etcd-port", "linearizable get", suffix="")]),
     "etcd": Table(["Measurement", "Holdfast", "etcd"], [
         compared("etcd port: a put reaches 1,000 watchers (µs)", "etcd-port", WATCHED),
         compared("CPU for that put (µs)", "etcd-port", f"{WATCHED}/CPU per put, all members"),
@@ -139,7 +145,7 @@ TABLES = {
         failover("SIGSTOP", "silent active (SIGSTOP) to the next write"),
         failover("Partition", "partition of the active to the next write"),
         failover("Planned switchover", "planned switchover, time without a write")]),
-    "vip": Table(["Outage (ms)", "Holdfast", "keepalived", "Tuned"], [
+    "vip": Table(["Outage (ms)", "Holdfast", "keepalived, defaults", f"keepalived, {advert_ms('default')} ms adverts"], [
         vip("SIGKILL, daemon", "SIGKILL daemon"),
         vip("SIGKILL, both", "SIGKILL both"),
         vip("Two holders after that", "SIGKILL both", "two holders"),
@@ -153,7 +159,7 @@ TABLES = {
         vip("Address deleted", "address deleted")]),
     "presets": Table(["Partition (ms)", *(f"`{preset}`" for preset in PRESETS)], [
         ["Detection", *(Figure("presets", f"{preset}: detection", text=OURS) for preset in PRESETS)],
-        ["Outage", *(Figure("presets", f"{preset}: partition to the next write", TUNED if preset == "lan" else "*", OURS)
+        ["Outage", *(Figure("presets", f"{preset}: partition to the next write", MATCHED_LAN if preset == "lan" else "*", OURS)
                      for preset in PRESETS)]]),
     "fleet": Table(["Against PostgreSQL (ms)", "2,000 machines", "20,000 machines", "CPU growth"], [
         query("Page by name", "page of 100 by name"),

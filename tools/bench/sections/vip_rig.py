@@ -1,11 +1,13 @@
 """Take-over of the virtual IP: the rig of tests/integration three times side by side (Holdfast, keepalived at its
-defaults, keepalived at 0.1 s adverts), each with bridges and namespaces of its own and all three at the same time:
-a trial consists of waiting, for keepalived's timers most of all. The worst of a row is the most of its samples."""
+defaults, keepalived tolerating the same stall as Holdfast), each with bridges and namespaces of its own and all three at the same
+time: a trial consists of waiting, for keepalived's timers most of all. The worst of a row is the most of its samples."""
 import concurrent.futures
 import json
 import pathlib
 import subprocess
 import sys
+
+from vrrp_timing import advert_ms, matched_peer
 
 TESTS = pathlib.Path(__file__).resolve().parents[3] / "tests" / "integration" / "vip"
 
@@ -57,7 +59,7 @@ def run(bench):
     trials = 2 if bench.options.quick else bench.options.trials
     commands = {"": ["vip_faults.py", bench.daemon, "--serve"],
                 "keepalived, defaults": ["vip_keepalived.py", "--serve", "--advert", "1"],
-                "keepalived, adverts every 0.1 s": ["vip_keepalived.py", "--serve", "--advert", "0.1"]}
+                matched_peer("default"): ["vip_keepalived.py", "--serve", "--advert", str(advert_ms("default") / 1000)]}
     rigs, done = {}, {peer: {} for peer in commands}
     try:
         for peer, command in commands.items():
