@@ -279,6 +279,8 @@ awaitable<msg::cluster_answer> admission::add(const candidate& who, const reserv
                           ": this resolves automatically once the cluster has an active node");
   if (!added.done)
     co_return refused(outcome::conflict, "The node could not be added: " + added.reason);
+  // A leader that was elected again meanwhile commits the learner before it becomes active and may write.
+  co_await node_.status_for_command();
   msg::transaction tx;
   tx.mutations.push_back(
       {std::string(msg::cluster_prefix), msg::member_key(who.record.consensus_id), to_json(who.record)});
