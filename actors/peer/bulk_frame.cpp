@@ -1,6 +1,6 @@
 #include "actors/peer/bulk_frame.hpp"
 
-#include "util/wire.hpp"
+#include "util/wire_fields.hpp"
 
 namespace holdfast::peer {
 
@@ -9,58 +9,43 @@ namespace {
 constexpr std::size_t longest_config = std::size_t{1} << 20;
 constexpr std::size_t longest_chunk = std::size_t{8} << 20;
 
+void layout(auto& field, wire::is<handled_news> auto& m) {
+  if (auto* clock_ms = field.fixed(m.index).trailing(m.clock_ms))
+    field.fixed(*clock_ms);
+}
+
+/// `members` is the encoded form of `m.meta.members`.
+void layout(auto& field, wire::is<msg::snapshot_bytes> auto& m, auto& members) {
+  field.fixed(m.meta.id.value, m.meta.index.value, m.meta.term.value, m.meta.size.value);
+  field.text(members, longest_config).fixed(m.offset).text(m.bytes, longest_chunk);
+}
+
 } // namespace
 
 std::string encode_handled(const handled_news& news) {
-  msg::byte_buffer bytes;
-  msg::wire_writer out{bytes};
-  out.u64(news.index);
-  if (news.clock_ms)
-    out.u64(static_cast<std::uint64_t>(*news.clock_ms));
-  return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
+  return wire::encode([&](auto& field) { layout(field, news); });
 }
 
 std::optional<handled_news> decode_handled(std::string_view body) {
-  msg::wire_reader in{msg::as_bytes(body)};
   handled_news out;
-  out.index = in.u64();
-  if (!in.at_end())
-    out.clock_ms = static_cast<std::int64_t>(in.u64());
-  return in.ok() && in.at_end() ? std::optional(out) : std::nullopt;
+  return wire::decode(body, [&](auto& field) { layout(field, out); }) ? std::optional(out) : std::nullopt;
 }
 
 std::string encode_chunk(const msg::snapshot_bytes& chunk) {
-  msg::byte_buffer bytes;
-  bytes.reserve(chunk.bytes.size() + 512);
-  msg::wire_writer out{bytes};
-  out.u64(chunk.meta.id.value);
-  out.u64(chunk.meta.index.value);
-  out.u64(chunk.meta.term.value);
-  out.u64(chunk.meta.size.value);
-  out.text(raft::encode_config(chunk.meta.members));
-  out.u64(chunk.offset);
-  out.text(chunk.bytes);
-  return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
+  const auto members = raft::encode_config(chunk.meta.members);
+  return wire::encode([&](auto& field) { layout(field, chunk, members); }, chunk.bytes.size() + 512);
 }
 
 std::optional<msg::snapshot_bytes> decode_chunk(std::string_view body, const raft::limits& lim) {
-  msg::wire_reader in{msg::as_bytes(body)};
   msg::snapshot_bytes chunk;
-  chunk.meta.id = {in.u64()};
-  chunk.meta.index = {in.u64()};
-  chunk.meta.term = {in.u64()};
-  chunk.meta.size = {in.u64()};
-  const auto members = in.text(longest_config);
-  chunk.offset = in.u64();
-  const auto bytes = in.text(longest_chunk);
-  if (!in.ok() || !in.at_end() || chunk.offset > chunk.meta.size.value ||
-      bytes.size() > chunk.meta.size.value - chunk.offset)
+  std::string members;
+  if (!wire::decode(body, [&](auto& field) { layout(field, chunk, members); }) ||
+      chunk.offset > chunk.meta.size.value || chunk.bytes.size() > chunk.meta.size.value - chunk.offset)
     return std::nullopt;
   auto config = raft::decode_config(members, lim);
   if (!std::holds_alternative<raft::config>(config))
     return std::nullopt;
   chunk.meta.members = std::get<raft::config>(std::move(config));
-  chunk.bytes = std::string{bytes};
   return chunk;
 }
 

@@ -1,6 +1,6 @@
 // What daemon and guard say to each other, over a SOCK_SEQPACKET socketpair made before the fork. One message
-// is one packet, so there is no framing to get wrong. Both ends are the same binary: integers are in host
-// order, and the version byte guards against mistakes alone. The guard trusts the daemon little, because the
+// is one packet, so there is no framing to get wrong. Both ends are the same binary: integers are little
+// endian, and the version byte guards against mistakes alone. The guard trusts the daemon little, because the
 // daemon talks to the network: it checks lengths and ranges, and refuses the rest.
 //
 //   byte 0  version (1)
