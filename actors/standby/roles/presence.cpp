@@ -39,6 +39,14 @@ std::string presence_text(const std::string& nonce, const std::string& json) {
   return "presence|" + std::to_string(nonce.size()) + ":" + nonce + json;
 }
 
+auto presence_json(auto& one, bool& issued_token) {
+  return json::object([&](auto& map) {
+    map("Process", one.process, "Id", one.node, "Epoch", one.now.number, "Node", one.now.node, "Active",
+        one.active);
+    map("Established", one.established, "ServingSince", one.serving_since_ms, "Issued", issued_token);
+  });
+}
+
 std::optional<probe_result> read_probe_response(const net::client_response& response,
                                                 const std::string& nonce,
                                                 const std::vector<std::string>& secrets) {
@@ -48,18 +56,12 @@ std::optional<probe_result> read_probe_response(const net::client_response& resp
   if (body.HasMember("Proof")) // an active node of release 0.2.0, which takes a probe for a greeting
     return probe_result{{"0.2.0", msg::text_at(body, "Node"), {}, true, true, 0}, false, false};
   const auto json = msg::text_at(body, "Presence");
-  rapidjson::Document doc;
-  if (!msg::parse_object(json, doc))
-    return std::nullopt;
   probe_result out;
-  out.other = {msg::text_at(doc, "Process"),
-               msg::text_at(doc, "Id"),
-               {msg::number_at(doc, "Epoch"), msg::text_at(doc, "Node")},
-               msg::flag_at(doc, "Active"),
-               msg::flag_at(doc, "Established"),
-               msg::number_at(doc, "ServingSince")};
+  if (!json::decode_into(json, presence_json(out.other, out.issued_token), json::typing::lenient,
+                         msg::call_depth))
+    return std::nullopt;
   out.proven = has_presence_proof(json::texts_at(body, "Proofs"), secrets, presence_text(nonce, json));
-  out.issued_token = out.proven && msg::flag_at(doc, "Issued");
+  out.issued_token = out.proven && out.issued_token;
   return out;
 }
 
@@ -95,14 +97,9 @@ boost::asio::awaitable<std::optional<probe_result>> probe_node(boost::asio::any_
   probe.method = "POST";
   probe.target = "/api/v3/system/standby/contact";
   probe.headers.emplace_back("Content-Type", "application/json");
-  probe.body = msg::json_object()
-                   .text("Node", request.own_node)
-                   .text("HaID", request.ha_id)
-                   .text("Token", token.shown)
-                   .text("Nonce", nonce)
-                   .text("Probe", request.own_url)
-                   .raw("Proofs", json::encode(presence_proofs(secrets, "probe|" + request.own_url)))
-                   .take();
+  probe.body = json::encode_object("Node", request.own_node, "HaID", request.ha_id, "Token", token.shown,
+                                   "Nonce", nonce, "Probe", request.own_url, "Proofs",
+                                   presence_proofs(secrets, "probe|" + request.own_url));
   net::http_client_options options;
   options.connect_time = request.connect_time;
   options.idle_per_host = 0;
@@ -113,16 +110,7 @@ boost::asio::awaitable<std::optional<probe_result>> probe_node(boost::asio::any_
 
 msg::signed_presence probe_response(const presence& own, const std::string& nonce,
                                     const std::vector<std::string>& secrets, bool issued_token) {
-  const auto json = msg::json_object()
-                        .text("Process", own.process)
-                        .text("Id", own.node)
-                        .number("Epoch", own.now.number)
-                        .text("Node", own.now.node)
-                        .flag("Active", own.active)
-                        .flag("Established", own.established)
-                        .number("ServingSince", own.serving_since_ms)
-                        .flag("Issued", issued_token)
-                        .take();
+  const auto json = json::encode(presence_json(own, issued_token));
   return {json, presence_proofs(secrets, presence_text(nonce, json))};
 }
 

@@ -1,6 +1,6 @@
 // All bodies that are being received, and what is kept of them over a restart.
 #include "actors/transfer/blobs/part_files.hpp"
-#include "util/json_text.hpp"
+#include "util/json_fields.hpp"
 
 #include <algorithm>
 
@@ -25,6 +25,16 @@ wal::result<std::string> read_text(file_disk& disk, const std::string& path) {
   return out;
 }
 
+/// `touched_ms` and `sha256` stand for `facts.touched_ms` and `facts.wish.expected`.
+auto part_json(auto& facts, std::uint64_t& touched_ms, std::optional<std::string>& sha256) {
+  return json::object([&](auto& map) {
+    auto& wish = facts.wish;
+    map("Id", facts.id, "Principal", wish.principal, "Superuser", wish.superuser, "Prefix", wish.prefix);
+    map("Key", wish.key, "Resumable", wish.resumable, "Synced", wish.offset, "Touched", touched_ms);
+    map("Length", wish.length, "Sha256", sha256);
+  });
+}
+
 } // namespace
 
 bool is_part_id(std::string_view id) {
@@ -34,46 +44,23 @@ bool is_part_id(std::string_view id) {
 }
 
 std::string to_json(const part_facts& facts) {
-  const auto& wish = facts.wish;
-  msg::json_object out;
-  out.text("Id", facts.id)
-      .text("Principal", wish.principal)
-      .flag("Superuser", wish.superuser)
-      .text("Prefix", wish.prefix)
-      .text("Key", wish.key)
-      .flag("Resumable", wish.resumable)
-      .number("Synced", wish.offset)
-      .number("Touched", static_cast<std::uint64_t>(std::max<std::int64_t>(facts.touched_ms, 0)));
-  if (wish.length)
-    out.number("Length", *wish.length);
-  if (wish.expected)
-    out.text("Sha256", to_string(*wish.expected));
-  return out.take();
+  auto touched_ms = static_cast<std::uint64_t>(std::max<std::int64_t>(facts.touched_ms, 0));
+  auto sha256 = facts.wish.expected ? std::optional(to_string(*facts.wish.expected)) : std::nullopt;
+  return json::encode(part_json(facts, touched_ms, sha256));
 }
 
 std::optional<part_facts> parse_part_facts(std::string_view json) {
-  rapidjson::Document object;
-  if (!msg::parse_object(json, object, msg::own_text_depth))
-    return std::nullopt;
   part_facts out;
-  out.id = msg::text_at(object, "Id");
-  out.touched_ms = static_cast<std::int64_t>(msg::number_at(object, "Touched"));
+  std::uint64_t touched_ms = 0;
+  std::optional<std::string> sha256;
+  if (!json::decode_into(json, part_json(out, touched_ms, sha256)))
+    return std::nullopt;
+  out.touched_ms = static_cast<std::int64_t>(touched_ms);
   auto& wish = out.wish;
   wish.id = out.id;
-  wish.principal = msg::text_at(object, "Principal");
-  wish.superuser = msg::flag_at(object, "Superuser");
-  wish.prefix = msg::text_at(object, "Prefix");
-  wish.key = msg::text_at(object, "Key");
-  wish.resumable = msg::flag_at(object, "Resumable");
-  wish.offset = msg::number_at(object, "Synced");
-  if (object.HasMember("Length"))
-    wish.length = msg::number_at(object, "Length");
-  if (object.HasMember("Sha256")) {
-    wish.expected = msg::parse_blob_id(msg::text_at(object, "Sha256"));
-    if (!wish.expected)
-      return std::nullopt;
-  }
-  if (!is_part_id(out.id) || out.touched_ms < 0 || (wish.length && *wish.length < wish.offset))
+  wish.expected = sha256 ? msg::parse_blob_id(*sha256) : std::nullopt;
+  if (!is_part_id(out.id) || out.touched_ms < 0 || (wish.length && *wish.length < wish.offset) ||
+      (sha256 && !wish.expected))
     return std::nullopt;
   return out;
 }

@@ -4,7 +4,7 @@
 #include "store/file_records.hpp"
 #include "store/key_records.hpp"
 #include "util/json_depth.hpp"
-#include "util/json_text.hpp"
+#include "util/json_fields.hpp"
 
 #include <algorithm>
 #include <set>
@@ -79,35 +79,36 @@ bool read_line(std::string_view line, rapidjson::Document& out) {
   return !out.HasParseError() && out.IsObject();
 }
 
+auto head_json(auto& head) {
+  return json::object([&head](auto& map) {
+    map("Epoch", head.epoch.number, "Node", head.epoch.node, "From", head.from, "To", head.to);
+    map("Active", head.active);
+  });
+}
+
+/// `format` is 0 for an object's line, which has none.
+auto change_json(auto& change, std::uint64_t& format) {
+  return json::object([&](auto& map) {
+    map("Index", change.index, "Time", change.time_ms, "Principal", change.principal);
+    map("Prefix", change.prefix, "Key", change.key, "Format", json::if_set(format));
+    map("Replaced", change.replaced, "Object", json::required(json::verbatim(change.object)));
+  });
+}
+
 std::optional<diverged_change> change_in(const rapidjson::Value& from) {
-  const auto object = from.FindMember("Object");
-  diverged_change out{msg::number_at(from, "Index"),
-                      msg::number_at(from, "Time"),
-                      msg::text_at(from, "Principal"),
-                      msg::text_at(from, "Prefix"),
-                      msg::text_at(from, "Key"),
-                      std::nullopt,
-                      "null"};
-  if (object == from.MemberEnd() || out.index == 0 || out.prefix.empty() || out.key.empty())
+  diverged_change out;
+  std::uint64_t format = 0;
+  auto line = change_json(out, format);
+  if (!json::read_value(from, line) || out.index == 0 || out.prefix.empty() || out.key.empty())
     return std::nullopt;
-  if (from.HasMember("Replaced"))
-    out.replaced = msg::number_at(from, "Replaced");
-  out.is_file = msg::number_at(from, "Format") == file_line_format;
-  out.object = msg::json_of(object->value);
+  out.is_file = format == file_line_format;
   return out;
 }
 
 } // namespace
 
 std::string to_line(const diverged_head& head) {
-  return msg::json_object()
-             .number("Epoch", head.epoch.number)
-             .text("Node", head.epoch.node)
-             .number("From", head.from)
-             .number("To", head.to)
-             .text("Active", head.active)
-             .take() +
-         '\n';
+  return json::encode(head_json(head)) + '\n';
 }
 
 std::string to_lines(std::uint64_t index, const msg::transaction& change, std::uint64_t& hidden) {
@@ -123,31 +124,29 @@ std::string to_lines(std::uint64_t index, const msg::transaction& change, std::u
       ++hidden;
       continue;
     }
-    msg::json_object line;
-    line.number("Index", index)
-        .number("Time", static_cast<std::uint64_t>(std::max<std::int64_t>(0, change.time.ms)))
-        .text("Principal", change.principal);
+    const auto time_ms = static_cast<std::uint64_t>(std::max<std::int64_t>(0, change.time.ms));
+    diverged_change line{index, time_ms, change.principal, one.prefix, one.key, std::nullopt};
+    std::uint64_t format = 0;
     if (is_etcd_key) {
-      line.text("Prefix", diverged_etcd_prefix).text("Key", escaped_etcd_key(one.key));
-      out += line.raw("Object", one.json->ends_with('\1') ? "null" : "{}").take() + '\n';
-      continue;
+      line.prefix = diverged_etcd_prefix;
+      line.key = escaped_etcd_key(one.key);
+      line.object = one.json->ends_with('\1') ? "null" : "{}";
+    } else {
+      if (!listed.empty() || !file_kind.empty()) {
+        line.prefix = listed.empty() ? file_kind : listed;
+        format = listed.empty() ? file_line_format : record_line_format;
+      }
+      line.replaced = revision_before(change, one);
+      const bool only_named = one.json && !listed.empty() && listed != diverged_keys_prefix;
+      line.object = only_named ? "{}" : one.json.value_or("null");
     }
-    if (!listed.empty())
-      line.text("Prefix", listed).text("Key", one.key).number("Format", record_line_format);
-    else if (!file_kind.empty())
-      line.text("Prefix", file_kind).text("Key", one.key).number("Format", file_line_format);
-    else
-      line.text("Prefix", one.prefix).text("Key", one.key);
-    if (const auto replaced = revision_before(change, one))
-      line.number("Replaced", *replaced);
-    const bool only_named = one.json && !listed.empty() && listed != diverged_keys_prefix;
-    out += line.raw("Object", only_named ? "{}" : one.json.value_or("null")).take() + '\n';
+    out += json::encode(change_json(line, format)) + '\n';
   }
   return out;
 }
 
 std::string last_line(std::uint64_t hidden) {
-  return msg::json_object().number("Hidden", hidden).take() + '\n';
+  return json::encode_object("Hidden", hidden) + '\n';
 }
 
 std::optional<diverged_text> parse_diverged(std::string_view text) {
@@ -160,12 +159,9 @@ std::optional<diverged_text> parse_diverged(std::string_view text) {
       return std::nullopt;
     text.remove_prefix(end + 1);
     if (!begun) {
-      out.head = {{msg::number_at(line, "Epoch"), msg::text_at(line, "Node")},
-                  msg::number_at(line, "From"),
-                  msg::number_at(line, "To"),
-                  msg::text_at(line, "Active")};
+      auto head = head_json(out.head);
       begun = true;
-      if (out.head.epoch.number == 0 || out.head.from == 0)
+      if (!json::read_value(line, head) || out.head.epoch.number == 0 || out.head.from == 0)
         return std::nullopt;
     } else if (line.HasMember("Hidden")) {
       out.hidden = msg::number_at(line, "Hidden");

@@ -2,7 +2,6 @@
 
 #include "nodefiles/log_backup.hpp"
 #include "util/json_fields.hpp"
-#include "util/json_text.hpp"
 #include "util/uuid.hpp"
 
 #include <fmt/chrono.h>
@@ -62,11 +61,27 @@ io_error sync_all(const std::string& root, const std::string& backup) {
   return {};
 }
 
-bool read_state(const rapidjson::Value& object, const char* name, msg::ha_state& out) {
-  const auto at = object.FindMember(name);
-  if (at == object.MemberEnd())
-    return false;
-  auto parsed = msg::parse_ha_state(msg::json_of(at->value));
+/// `before` and `state` stand for the members of these names, as the text of ha-state.json.
+auto intent_json(auto& intent, auto& before, auto& state) {
+  return json::object([&](auto& map) {
+    const auto each = [](auto& inner, auto& member) { join_member::fields(member, inner); };
+    map("Phase", json::required(json::enum_name(intent.phase, phase_names)), "BackupDir", intent.backup_dir);
+    map("ClusterID", intent.cluster_id, "RaftID", intent.raft_id, "OldRaftID", intent.old_raft_id);
+    map("Incarnation", intent.incarnation, "JoinUrl", intent.join_url, "Fingerprint", intent.fingerprint);
+    map("KeepsLog", intent.keeps_log, "TokenHash", intent.token_hash);
+    map("Members", json::required(json::objects(intent.members, each)));
+    map("Before", json::verbatim(before), "State", json::verbatim(state));
+  });
+}
+
+auto identity_json(auto& who) {
+  return json::object([&who](auto& map) {
+    map("ConsensusID", who.consensus_id, "RaftID", who.raft_id, "Incarnation", who.incarnation);
+  });
+}
+
+bool read_state(std::string_view text, msg::ha_state& out) {
+  auto parsed = msg::parse_ha_state(text);
   auto* good = std::get_if<msg::parsed_ha_state>(&parsed);
   if (good != nullptr)
     out = std::move(good->state);
@@ -76,10 +91,7 @@ bool read_state(const rapidjson::Value& object, const char* name, msg::ha_state&
 } // namespace
 
 std::string to_json(const std::vector<join_member>& members) {
-  std::vector<std::string> items;
-  for (const auto& member : members)
-    items.push_back(json::encode(member));
-  return msg::json_list(items);
+  return json::encode(json::objects(members, [](auto& map, auto& one) { join_member::fields(one, map); }));
 }
 
 join_member parse_join_member(const rapidjson::Value& object) {
@@ -89,55 +101,21 @@ join_member parse_join_member(const rapidjson::Value& object) {
 }
 
 std::string to_json(const join_intent& intent) {
-  return msg::json_object()
-      .text("Phase", phase_names[static_cast<std::size_t>(intent.phase)])
-      .text("BackupDir", intent.backup_dir)
-      .text("ClusterID", intent.cluster_id)
-      .text("RaftID", intent.raft_id)
-      .text("OldRaftID", intent.old_raft_id)
-      .number("Incarnation", intent.incarnation)
-      .text("JoinUrl", intent.join_url)
-      .text("Fingerprint", intent.fingerprint)
-      .flag("KeepsLog", intent.keeps_log)
-      .text("TokenHash", intent.token_hash)
-      .raw("Members", to_json(intent.members))
-      .raw("Before", msg::to_json(intent.before, msg::secrets::keep))
-      .raw("State", msg::to_json(intent.state, msg::secrets::keep))
-      .take();
+  const auto before = msg::to_json(intent.before, msg::secrets::keep);
+  const auto state = msg::to_json(intent.state, msg::secrets::keep);
+  return json::encode(intent_json(intent, before, state));
 }
 
 std::optional<join_intent> parse_join_intent(const std::string& text) {
-  rapidjson::Document doc;
-  if (!msg::parse_object(text, doc, msg::own_text_depth))
-    return std::nullopt;
   join_intent out;
-  const auto phase = msg::text_at(doc, "Phase");
-  std::size_t at = 0;
-  while (at < phase_names.size() && phase_names[at] != phase)
-    ++at;
-  if (at == phase_names.size())
+  out.incarnation = 0; // if the key is missing
+  std::string before;
+  std::string state;
+  if (!json::decode_into(text, intent_json(out, before, state)))
     return std::nullopt;
-  out.phase = static_cast<join_phase>(at);
-  out.backup_dir = msg::text_at(doc, "BackupDir");
-  out.cluster_id = msg::text_at(doc, "ClusterID");
-  out.raft_id = msg::text_at(doc, "RaftID");
-  out.old_raft_id = msg::text_at(doc, "OldRaftID");
-  out.incarnation = msg::number_at(doc, "Incarnation");
-  out.join_url = msg::text_at(doc, "JoinUrl");
-  out.fingerprint = msg::text_at(doc, "Fingerprint");
-  out.keeps_log = msg::flag_at(doc, "KeepsLog");
-  out.token_hash = msg::text_at(doc, "TokenHash");
-  const auto members = doc.FindMember("Members");
-  if (members == doc.MemberEnd() || !members->value.IsArray())
-    return std::nullopt;
-  for (const auto& item : members->value.GetArray()) {
-    if (!item.IsObject())
-      return std::nullopt;
-    out.members.push_back(parse_join_member(item));
-  }
   const bool inside = !out.backup_dir.empty() && out.backup_dir.find("..") == std::string::npos;
   if (!inside || !msg::is_uuid(out.raft_id) || !msg::is_uuid(out.cluster_id) ||
-      !read_state(doc, "Before", out.before) || !read_state(doc, "State", out.state))
+      !read_state(before, out.before) || !read_state(state, out.state))
     return std::nullopt;
   return out;
 }
@@ -165,23 +143,15 @@ io_error drop_join_intent(wal::file_system& files, const std::string& root) {
 }
 
 io_error save_member_identity(wal::file_system& files, const std::string& root, const member_identity& who) {
-  return write_atomically(files, raft_of(root), std::string(member_name),
-                          msg::json_object()
-                              .text("ConsensusID", who.consensus_id)
-                              .text("RaftID", who.raft_id)
-                              .number("Incarnation", who.incarnation)
-                              .take());
+  return write_atomically(files, raft_of(root), std::string(member_name), json::encode(identity_json(who)));
 }
 
 std::optional<member_identity> load_member_identity(wal::file_system& files, const std::string& root) {
   io_error error;
   const auto text = read_state_file(files, raft_of(root) + "/" + std::string(member_name), 4096, error);
-  rapidjson::Document doc;
-  if (!text || !msg::parse_object(*text, doc))
-    return std::nullopt;
-  member_identity out{msg::text_at(doc, "ConsensusID"), msg::text_at(doc, "RaftID"),
-                      msg::number_at(doc, "Incarnation")};
-  if (!msg::is_uuid(out.consensus_id) || !msg::is_uuid(out.raft_id))
+  member_identity out{"", "", 0};
+  if (!text || !json::decode_into(*text, identity_json(out), json::typing::lenient, msg::call_depth) ||
+      !msg::is_uuid(out.consensus_id) || !msg::is_uuid(out.raft_id))
     return std::nullopt;
   return out;
 }

@@ -1,203 +1,59 @@
 #include "store/cluster_records.hpp"
 
 #include "store/standby_records.hpp"
-#include "util/json_text.hpp"
+#include "util/json_fields.hpp"
 #include "util/uuid.hpp"
-
-#include <rapidjson/document.h>
-#include <rapidjson/stringbuffer.h>
-#include <rapidjson/writer.h>
-
-#include <algorithm>
-#include <set>
-#include <type_traits>
 
 namespace holdfast::msg {
 
 namespace {
 
-constexpr std::size_t largest_record = std::size_t{1} << 20;
 constexpr std::size_t deepest_record = 32;
 
-/// One table a record: the same fields are written and read.
-template <class Record, class Visit>
-void each_field(Record& record, Visit&& visit) {
-  using plain = std::remove_const_t<Record>;
-  // Fields of later formats are written only when they are set.
-  [[maybe_unused]] const auto visit_if_set = [&visit]<class Value>(const char* name, Value& value) {
-    if (!std::is_const_v<Record> || value != Value{})
-      visit(name, value);
-  };
-  if constexpr (std::is_same_v<plain, global_record>) {
-    visit("ApiFingerprint", record.api_fingerprint);
-    visit("ClusterID", record.cluster_id);
-    visit("ConsensusEnabled", record.consensus_enabled);
-    visit("Enabled", record.enabled);
-    visit("Format", record.format);
-    visit("HaID", record.ha_id);
-    visit("LoadBalanced", record.load_balanced);
-    visit("ServerHostname", record.server_hostname);
-    visit("Upgraded", record.upgraded_ms);
-    visit("VirtAddr", record.virt_addr);
-    visit_if_set("ExtraVirtAddrs", record.extra_virt_addrs);
-    visit_if_set("Failback", record.failback);
-    visit_if_set("Priorities", record.priorities);
-  } else if constexpr (std::is_same_v<plain, member_record>) {
-    visit("ApiFingerprint", record.api_fingerprint);
-    visit("ApiUrl", record.api_url);
-    visit("Arch", record.arch);
-    visit("ConsensusAddr", record.consensus_addr);
-    visit("ConsensusID", record.consensus_id);
-    visit("DrpID", record.drp_id);
-    visit("Format", record.format);
-    visit("Incarnation", record.incarnation);
-    visit("Joined", record.joined_ms);
-    visit("Name", record.name);
-    visit("OS", record.os);
-    visit("Observer", record.observer);
-    visit("PublicKey", record.public_key);
-    visit("RaftID", record.raft_id);
-    visit("Starts", record.starts);
-    visit("TrustRank", record.trust_rank);
-    visit("Version", record.version);
-    visit("VirtInterface", record.virt_interface);
-    visit("VirtInterfaceScript", record.virt_interface_script);
-  } else if constexpr (std::is_same_v<plain, token_record>) {
-    visit("Current", record.current);
-    visit("Holder", record.holder);
-    visit("Previous", record.previous);
-    visit("PreviousUntil", record.previous_until_ms);
-  } else if constexpr (std::is_same_v<plain, certificate_record>) {
-    visit("Cert", record.cert);
-    visit("Given", record.given);
-    visit("Key", record.key);
-  } else if constexpr (std::is_same_v<plain, trust_record>) {
-    visit("By", record.by);
-    visit("CutBelow", record.cut_below);
-    visit("Drop", record.drop);
-    visit("Time", record.time_ms);
-    visit("Why", record.why);
-  } else {
-    visit("CreatedBy", record.created_by);
-    visit("Expires", record.expires_ms);
-    visit("Secret", record.secret);
-    visit("Trust", record.trust);
-    visit_if_set("SecretHash", record.secret_hash);
-    visit_if_set("Replaced", record.replaced);
-    visit_if_set("Removing", record.removing);
-  }
+// Fields of later formats are written only when they are set.
+using json::if_set;
+
+void record_fields(auto& map, json::is<global_record> auto& r) {
+  map("ApiFingerprint", r.api_fingerprint, "ClusterID", r.cluster_id, "ConsensusEnabled",
+      r.consensus_enabled);
+  map("Enabled", r.enabled, "Format", r.format, "HaID", r.ha_id, "LoadBalanced", r.load_balanced);
+  map("ServerHostname", r.server_hostname, "Upgraded", r.upgraded_ms, "VirtAddr", r.virt_addr);
+  map("ExtraVirtAddrs", if_set(r.extra_virt_addrs), "Failback", if_set(r.failback));
+  map("Priorities", if_set(r.priorities));
+}
+void record_fields(auto& map, json::is<member_record> auto& r) {
+  map.keeping(r.unknown, "ApiFingerprint", r.api_fingerprint, "ApiUrl", r.api_url, "Arch", r.arch,
+              "ConsensusAddr", r.consensus_addr, "ConsensusID", r.consensus_id, "DrpID", r.drp_id, "Format",
+              r.format, "Incarnation", r.incarnation, "Joined", r.joined_ms, "Name", r.name, "OS", r.os,
+              "Observer", r.observer, "PublicKey", r.public_key, "RaftID", r.raft_id, "Starts", r.starts,
+              "TrustRank", r.trust_rank, "Version", r.version, "VirtInterface", r.virt_interface,
+              "VirtInterfaceScript", r.virt_interface_script);
+}
+void record_fields(auto& map, json::is<token_record> auto& r) {
+  map("Current", r.current, "Holder", r.holder, "Previous", r.previous, "PreviousUntil", r.previous_until_ms);
+}
+void record_fields(auto& map, json::is<certificate_record> auto& r) {
+  map("Cert", r.cert, "Given", r.given, "Key", r.key);
+}
+void record_fields(auto& map, json::is<trust_record> auto& r) {
+  map("By", r.by, "CutBelow", r.cut_below, "Drop", r.drop, "Time", r.time_ms, "Why", r.why);
+}
+void record_fields(auto& map, json::is<ticket_record> auto& r) {
+  map("CreatedBy", r.created_by, "Expires", r.expires_ms, "Secret", r.secret, "Trust", r.trust);
+  map("SecretHash", if_set(r.secret_hash), "Replaced", if_set(r.replaced), "Removing", if_set(r.removing));
 }
 
-using json_writer = rapidjson::Writer<rapidjson::StringBuffer>;
-
-void put(json_writer& out, const std::string& value) {
-  out.String(value.data(), static_cast<rapidjson::SizeType>(value.size()));
+auto record_json(auto& record) {
+  return json::object([&record](auto& map) { record_fields(map, record); });
 }
-void put_key(json_writer& out, const std::string& name) {
-  out.Key(name.data(), static_cast<rapidjson::SizeType>(name.size()));
-}
-void put(json_writer& out, bool value) {
-  out.Bool(value);
-}
-void put(json_writer& out, std::uint64_t value) {
-  out.Uint64(value);
-}
-
-bool take(const rapidjson::Value& value, std::string& out) {
-  if (value.IsString())
-    out.assign(value.GetString(), value.GetStringLength());
-  return value.IsString();
-}
-bool take(const rapidjson::Value& value, bool& out) {
-  if (value.IsBool())
-    out = value.GetBool();
-  return value.IsBool();
-}
-bool take(const rapidjson::Value& value, std::uint64_t& out) {
-  if (value.IsUint64())
-    out = value.GetUint64();
-  return value.IsUint64();
-}
-
-void put(json_writer& out, const std::vector<std::string>& values) {
-  out.StartArray();
-  for (const auto& value : values)
-    put(out, value);
-  out.EndArray();
-}
-
-void put(json_writer& out, const std::map<std::string, std::uint64_t>& values) {
-  out.StartObject();
-  for (const auto& [name, value] : values) {
-    put_key(out, name);
-    put(out, value);
-  }
-  out.EndObject();
-}
-
-bool take(const rapidjson::Value& value, std::vector<std::string>& out) {
-  out.clear();
-  return value.IsArray() && std::all_of(value.Begin(), value.End(),
-                                        [&out](const auto& one) { return take(one, out.emplace_back()); });
-}
-
-bool take(const rapidjson::Value& value, std::map<std::string, std::uint64_t>& out) {
-  out.clear();
-  return value.IsObject() && std::all_of(value.MemberBegin(), value.MemberEnd(), [&out](const auto& one) {
-           return take(one.value, out[one.name.GetString()]);
-         });
-}
-
-template <class Record>
-std::string write_record(const Record& record) {
-  rapidjson::StringBuffer buffer;
-  json_writer out(buffer);
-  out.StartObject();
-  each_field(record, [&](const char* name, const auto& value) {
-    out.Key(name);
-    put(out, value);
+auto record_json(json::is<std::vector<trust_root>> auto& roots) {
+  return json::objects(roots, [](auto& map, auto& root) {
+    map("Data", json::required(root.data), "Key", json::required(root.key));
   });
-  if constexpr (std::is_same_v<Record, member_record>) {
-    for (const auto& [name, json] : record.unknown) {
-      put_key(out, name);
-      out.RawValue(json.data(), json.size(), rapidjson::kObjectType);
-    }
-  }
-  out.EndObject();
-  return {buffer.GetString(), buffer.GetSize()};
 }
 
-bool parse_text(std::string_view json, rapidjson::Document& out) {
-  return json.size() <= largest_record && parse_value(json, out, deepest_record);
-}
-
-/// What each_field() does not name. Its depth is bounded by parse_text().
-void read_unknown(const rapidjson::Document& from, member_record& out) {
-  std::set<std::string_view> known;
-  each_field(out, [&](const char* name, const auto&) { known.insert(name); });
-  out.unknown.clear();
-  for (const auto& [name, value] : from.GetObject()) {
-    const std::string key(name.GetString(), name.GetStringLength());
-    if (known.contains(key))
-      continue;
-    out.unknown.emplace_back(key, json_of(value));
-  }
-}
-
-template <class Record>
-bool read_record(std::string_view json, Record& record) {
-  rapidjson::Document doc;
-  if (!parse_text(json, doc) || !doc.IsObject())
-    return false;
-  bool good = true;
-  each_field(record, [&](const char* name, auto& value) {
-    const auto at = doc.FindMember(name);
-    if (at != doc.MemberEnd() && !take(at->value, value))
-      good = false;
-  });
-  if constexpr (std::is_same_v<Record, member_record>)
-    read_unknown(doc, record);
-  return good;
+bool read_record(std::string_view text, auto& record) {
+  return json::decode_into(text, record_json(record), json::typing::strict, deepest_record);
 }
 
 template <class Record>
@@ -219,41 +75,25 @@ std::string ticket_key(std::string_view id) {
 }
 
 std::string to_json(const global_record& record) {
-  return write_record(record);
+  return json::encode(record_json(record));
 }
 std::string to_json(const member_record& record) {
-  return write_record(record);
+  return json::encode(record_json(record));
 }
 std::string to_json(const token_record& record) {
-  return write_record(record);
+  return json::encode(record_json(record));
 }
 std::string to_json(const certificate_record& record) {
-  return write_record(record);
+  return json::encode(record_json(record));
 }
 std::string to_json(const ticket_record& record) {
-  return write_record(record);
+  return json::encode(record_json(record));
 }
 std::string to_json(const trust_record& record) {
-  return write_record(record);
+  return json::encode(record_json(record));
 }
-
 std::string to_json(const std::vector<trust_root>& roots) {
-  rapidjson::StringBuffer buffer;
-  json_writer out(buffer);
-  out.StartArray();
-  for (const auto& root : roots) {
-    out.StartObject();
-    out.Key("Data");
-    out.StartArray();
-    for (const auto& der : root.data)
-      put(out, der);
-    out.EndArray();
-    out.Key("Key");
-    put(out, root.key);
-    out.EndObject();
-  }
-  out.EndArray();
-  return {buffer.GetString(), buffer.GetSize()};
+  return json::encode(record_json(roots));
 }
 
 bool parse_record(std::string_view json, global_record& out) {
@@ -274,25 +114,8 @@ bool parse_record(std::string_view json, ticket_record& out) {
 bool parse_record(std::string_view json, trust_record& out) {
   return read_record(json, out);
 }
-
 bool parse_record(std::string_view json, std::vector<trust_root>& out) {
-  rapidjson::Document doc;
-  if (!parse_text(json, doc) || !doc.IsArray())
-    return false;
-  out.clear();
-  for (const auto& item : doc.GetArray()) {
-    trust_root root;
-    if (!item.IsObject() || !item.HasMember("Data") || !item["Data"].IsArray() || !item.HasMember("Key") ||
-        !take(item["Key"], root.key))
-      return false;
-    for (const auto& der : item["Data"].GetArray()) {
-      if (!der.IsString())
-        return false;
-      root.data.emplace_back(der.GetString(), der.GetStringLength());
-    }
-    out.push_back(std::move(root));
-  }
-  return true;
+  return read_record(json, out);
 }
 
 const member_record* cluster_facts::by_raft_id(std::string_view raft_id) const {

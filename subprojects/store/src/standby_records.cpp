@@ -1,6 +1,6 @@
 #include "store/standby_records.hpp"
 
-#include "util/json_text.hpp"
+#include "util/json_fields.hpp"
 
 #include <algorithm>
 #include <array>
@@ -11,45 +11,39 @@ namespace holdfast::msg {
 
 namespace {
 
-constexpr std::array purpose_words{std::pair{stream_purpose::standby, std::string_view("standby")},
-                                   std::pair{stream_purpose::observer, std::string_view("observer")},
-                                   std::pair{stream_purpose::backup, std::string_view("backup")}};
-constexpr std::array role_words{std::pair{standby_role::waiting, std::string_view("waiting")},
-                                std::pair{standby_role::passive, std::string_view("passive")},
-                                std::pair{standby_role::promoting, std::string_view("promoting")},
-                                std::pair{standby_role::active, std::string_view("active")},
-                                std::pair{standby_role::yielded, std::string_view("yielded")},
-                                std::pair{standby_role::diverged, std::string_view("diverged")}};
+constexpr std::array<std::string_view, 4> purpose_words{"", "standby", "observer", "backup"};
+constexpr std::array<std::string_view, 6> role_words{"waiting", "passive", "promoting",
+                                                     "active",  "yielded", "diverged"};
 
-template <class Words, class Value>
-std::string_view word_of(const Words& words, Value value) {
-  const auto found =
-      std::find_if(words.begin(), words.end(), [&](const auto& one) { return one.first == value; });
-  return found == words.end() ? std::string_view() : found->second;
+void begun_fields(auto& map, auto& begun) {
+  map("Epoch", begun.which.number, "Node", begun.which.node, "Index", begun.index);
 }
 
-template <class Words>
-auto value_of(const Words& words, std::string_view word) -> std::optional<decltype(words.front().first)> {
-  const auto found =
-      std::find_if(words.begin(), words.end(), [&](const auto& one) { return one.second == word; });
-  if (found == words.end())
-    return std::nullopt;
-  return found->first;
+auto fence_json(auto& r) {
+  return json::object([&r](auto& map) {
+    const auto each = [](auto& inner, auto& begun) { begun_fields(inner, begun); };
+    begun_fields(map, r.now);
+    map("Time", r.time_ms, "Forced", r.forced, "Before", json::required(json::objects(r.before, each)));
+  });
 }
 
-void write_begun(object_writer& out, const begun_epoch& what) {
-  out.number("Epoch", what.which.number);
-  out.text("Node", what.which.node);
-  out.number("Index", what.index);
+auto standby_json(auto& r) {
+  return json::object([&r](auto& map) {
+    map("Name", r.name, "ApiUrl", r.api_url, "PublicKey", r.public_key);
+    map("Purpose", json::required(json::enum_name(r.purpose, purpose_words)));
+  });
 }
 
-std::optional<begun_epoch> begun_in(const rapidjson::Value& from) {
-  if (!from.IsObject())
-    return std::nullopt;
-  begun_epoch out{{number_at(from, "Epoch"), text_at(from, "Node")}, number_at(from, "Index")};
-  if (out.which.number == 0 || out.which.node.empty())
-    return std::nullopt;
-  return out;
+auto role_json(auto& r) {
+  return json::object([&r](auto& map) {
+    map("Role", json::required(json::enum_name(r.role, role_words)));
+    map("Epoch", r.own.number, "Node", r.own.node, "Complete", r.complete);
+    map("SeenEpoch", r.seen.number, "SeenNode", r.seen.node, "Forced", r.forced, "Index", r.begun);
+  });
+}
+
+bool names_epoch(const begun_epoch& begun) {
+  return begun.which.number != 0 && !begun.which.node.empty();
 }
 
 /// Every epoch with the index of its last entry; the present one has no end.
@@ -65,47 +59,22 @@ std::vector<begun_epoch> ends_of(const fence_record& record) {
 } // namespace
 
 std::string_view to_string(stream_purpose purpose) {
-  return word_of(purpose_words, purpose);
+  return json::enum_name(purpose, purpose_words).name();
 }
 
 std::string_view to_string(standby_role role) {
-  return word_of(role_words, role);
+  return json::enum_name(role, role_words).name();
 }
 
 std::string to_json(const fence_record& record) {
-  object_writer out;
-  out.raw().StartObject();
-  write_begun(out, record.now);
-  out.number("Time", record.time_ms);
-  out.flag("Forced", record.forced);
-  out.key("Before");
-  out.raw().StartArray();
-  for (const auto& one : record.before) {
-    out.raw().StartObject();
-    write_begun(out, one);
-    out.raw().EndObject();
-  }
-  out.raw().EndArray();
-  out.raw().EndObject();
-  return out.take();
+  return json::encode(fence_json(record));
 }
 
 std::optional<fence_record> parse_fence(std::string_view json) {
-  rapidjson::Document doc;
-  if (!parse_object(json, doc, own_text_depth))
+  fence_record out;
+  if (!json::decode_into(json, fence_json(out)) || !names_epoch(out.now) ||
+      out.before.size() > fence_record::most_before || !std::ranges::all_of(out.before, names_epoch))
     return std::nullopt;
-  const auto now = begun_in(doc);
-  const auto before = doc.FindMember("Before");
-  if (!now || before == doc.MemberEnd() || !before->value.IsArray() ||
-      before->value.Size() > fence_record::most_before)
-    return std::nullopt;
-  fence_record out{*now, number_at(doc, "Time"), flag_at(doc, "Forced"), {}};
-  for (const auto& one : before->value.GetArray()) {
-    const auto begun = begun_in(one);
-    if (!begun)
-      return std::nullopt;
-    out.before.push_back(*begun);
-  }
   return out;
 }
 
@@ -141,50 +110,21 @@ bool of_one_pair(const epoch& own, const fence_record& history, const fence_reco
 }
 
 std::string to_json(const standby_record& record) {
-  return json_object()
-      .text("Name", record.name)
-      .text("ApiUrl", record.api_url)
-      .text("PublicKey", record.public_key)
-      .text("Purpose", to_string(record.purpose))
-      .take();
+  return json::encode(standby_json(record));
 }
 
 std::optional<standby_record> parse_standby(std::string_view json) {
-  rapidjson::Document doc;
-  if (!parse_object(json, doc, own_text_depth))
-    return std::nullopt;
-  const auto purpose = value_of(purpose_words, text_at(doc, "Purpose"));
-  if (!purpose)
-    return std::nullopt;
-  return standby_record{text_at(doc, "Name"), text_at(doc, "ApiUrl"), text_at(doc, "PublicKey"), *purpose};
+  standby_record out;
+  return json::decode_into(json, standby_json(out)) ? std::optional(std::move(out)) : std::nullopt;
 }
 
 std::string to_json(const role_record& record) {
-  return json_object()
-      .text("Role", to_string(record.role))
-      .number("Epoch", record.own.number)
-      .text("Node", record.own.node)
-      .flag("Complete", record.complete)
-      .number("SeenEpoch", record.seen.number)
-      .text("SeenNode", record.seen.node)
-      .flag("Forced", record.forced)
-      .number("Index", record.begun)
-      .take();
+  return json::encode(role_json(record));
 }
 
 std::optional<role_record> parse_role(std::string_view json) {
-  rapidjson::Document doc;
-  if (!parse_object(json, doc, own_text_depth))
-    return std::nullopt;
-  const auto role = value_of(role_words, text_at(doc, "Role"));
-  if (!role)
-    return std::nullopt;
-  return role_record{*role,
-                     {number_at(doc, "Epoch"), text_at(doc, "Node")},
-                     flag_at(doc, "Complete"),
-                     {number_at(doc, "SeenEpoch"), text_at(doc, "SeenNode")},
-                     flag_at(doc, "Forced"),
-                     number_at(doc, "Index")};
+  role_record out;
+  return json::decode_into(json, role_json(out)) ? std::optional(std::move(out)) : std::nullopt;
 }
 
 } // namespace holdfast::msg

@@ -4,7 +4,7 @@
 #include "tools/holdfast/backup/moment.hpp"
 #include "tools/holdfast/client/document.hpp"
 #include "tools/holdfast/client/running_digest.hpp"
-#include "util/json_text.hpp"
+#include "util/json_fields.hpp"
 #include "util/paths.hpp"
 #include "util/shell_word.hpp"
 
@@ -22,45 +22,28 @@ namespace {
 constexpr std::string_view record_name = "backup.json";
 constexpr std::size_t longest_record = std::size_t{1} << 20;
 
-void write_run(msg::object_writer& out, const backup_run& run, std::uint64_t format) {
-  out.raw().StartObject();
-  out.number("Run", run.number);
-  out.number("First", run.first);
-  out.number("Last", run.last);
-  out.number("LastTime", run.last_time_ms);
-  if (format > 1) {
-    out.number("Branch", run.branch);
-    out.number("Until", run.until_ms);
-  }
-  out.raw().EndObject();
+/// Without the checksum.
+auto backup_json(auto& r) {
+  return json::object([&r](auto& map) {
+    const auto run_fields = [&r](auto& inner, auto& run) {
+      inner("Run", run.number, "First", run.first, "Last", run.last, "LastTime", run.last_time_ms);
+      if (r.format > 1)
+        inner("Branch", run.branch, "Until", run.until_ms);
+    };
+    map("Format", r.format, "ClusterID", r.cluster_id, "Epoch", r.epoch.number, "Node", r.epoch.node);
+    if (r.format > 1)
+      map("Source", r.source, "Dissolved", r.dissolved, "Branch", r.branch, "KeyFiles", r.key_files,
+          "Unconfirmed", r.unconfirmed);
+    map("Runs", json::objects(r.runs, run_fields));
+  });
 }
 
-/// Whether `next` can follow in the list.
-bool follows(const std::vector<backup_run>& runs, const backup_run& next) {
-  return next.number > (runs.empty() ? 0 : runs.back().number) && next.last >= next.first;
-}
-
-std::string record_without_digest(const backup_record& record) {
-  msg::object_writer out;
-  out.raw().StartObject();
-  out.number("Format", record.format);
-  out.text("ClusterID", record.cluster_id);
-  out.number("Epoch", record.epoch.number);
-  out.text("Node", record.epoch.node);
-  if (record.format > 1) {
-    out.text("Source", record.source);
-    out.number("Dissolved", record.dissolved);
-    out.number("Branch", record.branch);
-    out.number("KeyFiles", record.key_files);
-    out.flag("Unconfirmed", record.unconfirmed);
-  }
-  out.key("Runs");
-  out.raw().StartArray();
+bool has_valid_runs(const backup_record& record) {
+  std::uint64_t previous = 0;
   for (const auto& run : record.runs)
-    write_run(out, run, record.format);
-  out.raw().EndArray();
-  out.raw().EndObject();
-  return out.take();
+    if (run.number <= std::exchange(previous, run.number) || run.last < run.first || run.branch == 0)
+      return false;
+  return !record.runs.empty() && record.runs.size() <= backup_record::most_runs;
 }
 
 } // namespace
@@ -88,40 +71,15 @@ bool has_checksum(std::string_view object) {
 }
 
 std::string to_json(const backup_record& record) {
-  return with_checksum(record_without_digest(record));
+  return with_checksum(json::encode(backup_json(record)));
 }
 
 std::optional<backup_record> parse_backup(std::string_view json) {
-  rapidjson::Document doc;
-  if (!msg::parse_object(json, doc, msg::own_text_depth))
+  backup_record out;
+  if (!json::decode_into(json, backup_json(out)) || out.format == 0 ||
+      out.format > backup_record::newest_format || out.cluster_id.empty() || out.branch == 0 ||
+      !has_valid_runs(out))
     return std::nullopt;
-  backup_record out{
-      msg::text_at(doc, "ClusterID"), {msg::number_at(doc, "Epoch"), msg::text_at(doc, "Node")}, {}};
-  out.format = msg::number_at(doc, "Format");
-  if (out.format == 0 || out.format > backup_record::newest_format)
-    return std::nullopt;
-  out.source = msg::text_at(doc, "Source");
-  out.dissolved = msg::number_at(doc, "Dissolved");
-  out.branch = std::max<std::uint64_t>(msg::number_at(doc, "Branch"), 1);
-  out.key_files = msg::number_at(doc, "KeyFiles");
-  out.unconfirmed = msg::flag_at(doc, "Unconfirmed");
-  const auto runs = doc.FindMember("Runs");
-  if (out.cluster_id.empty() || runs == doc.MemberEnd() || !runs->value.IsArray() || runs->value.Empty() ||
-      runs->value.Size() > backup_record::most_runs)
-    return std::nullopt;
-  for (const auto& one : runs->value.GetArray()) {
-    if (!one.IsObject())
-      return std::nullopt;
-    const backup_run run{msg::number_at(one, "Run"),
-                         msg::number_at(one, "First"),
-                         msg::number_at(one, "Last"),
-                         msg::number_at(one, "LastTime"),
-                         std::max<std::uint64_t>(msg::number_at(one, "Branch"), 1),
-                         msg::number_at(one, "Until")};
-    if (!follows(out.runs, run))
-      return std::nullopt;
-    out.runs.push_back(run);
-  }
   return to_json(out) == json ? std::optional(std::move(out)) : std::nullopt;
 }
 
