@@ -4,6 +4,7 @@
 #include "crypto/digest.hpp"
 #include "crypto/random.hpp"
 #include "crypto/sealed_value.hpp"
+#include "messages/backup_position.hpp"
 #include "net/tls/api_certificate.hpp"
 #include "net/tls/signature.hpp"
 #include "objects/model/model.hpp"
@@ -30,27 +31,25 @@ std::string stored_recovery_key(const msg::object_view& view) {
 std::string secrets_for_backup(const msg::object_view& view, const net::pem_pair& pem) {
   const auto key = stored_recovery_key(view);
   const bool installed = net::is_operator_certificate(pem.cert);
-  msg::json_object secrets;
-  secrets.text("ParamSecret", read_param_secret(view));
-  if (installed)
-    secrets.text("Cert", pem.cert).text("Key", pem.key);
-  const auto facts = msg::read_cluster_facts(view);
-  if (installed && facts.global && facts.global->consensus_enabled && !facts.certificate.given)
-    secrets.flag("OfMember", true);
+  msg::backup_secrets secrets;
+  secrets.param_secret = read_param_secret(view);
+  if (installed) {
+    const auto facts = msg::read_cluster_facts(view);
+    secrets.cert = pem.cert;
+    secrets.key = pem.key;
+    secrets.of_member = facts.global && facts.global->consensus_enabled && !facts.certificate.given;
+  }
   const auto ca = msg::read_api_ca(view).value_or(msg::api_ca_record{});
   if (ca.wanted)
-    secrets.raw("CA", json::encode(msg::api_ca_record{true, ca.issues, ca.cert, ca.key}));
-  const auto plain = secrets.take();
+    secrets.ca = msg::api_ca_record{true, ca.issues, ca.cert, ca.key};
+  const auto plain = json::encode(secrets);
   const auto ca_id = ca.is_pending() ? "pending" : ca.wanted ? net::pem_fingerprint(ca.cert) : std::string();
   const auto sealed = net::seal_value(key, plain);
-  msg::json_object out;
-  out.text("Id", net::sha256_hex(sealed ? key + plain : (installed ? pem.cert : std::string()) + ca_id));
-  out.text("RecoveryKey", key).flag("HasCertificate", installed);
-  if (ca.wanted)
-    out.text("CA", ca_id);
-  if (sealed)
-    out.raw("Sealed", sealed->json());
-  return out.take();
+  const auto id = net::sha256_hex(sealed ? key + plain : secrets.cert + ca_id);
+  const auto sealed_json = sealed ? sealed->json() : std::string();
+  return json::encode_object("Id", id, "RecoveryKey", key, "HasCertificate", installed, "CA",
+                             ca.wanted ? std::optional(ca_id) : std::nullopt, "Sealed",
+                             sealed ? std::optional(json::verbatim(sealed_json)) : std::nullopt);
 }
 
 awaitable<net::http_response> get_backup_position(request_context& ctx, system_services& with) {
@@ -72,17 +71,15 @@ awaitable<net::http_response> get_backup_position(request_context& ctx, system_s
   const auto stored = view->get(msg::cluster_prefix, msg::fence_key);
   const auto fence =
       stored ? msg::parse_fence(stored->json).value_or(msg::fence_record{}) : msg::fence_record{};
-  co_return json_response(msg::json_object()
-                              .flag("Confirmed", !local)
-                              .flag("Alone", pair.alone)
-                              .number("Index", std::max(view->applied_index(), pair.index))
-                              .number("Time", time_ms)
-                              .text("HaID", with.node.ha_state()->ha_id)
-                              .number("Epoch", fence.now.which.number)
-                              .text("Node", fence.now.which.node)
-                              .number("Dissolved", dissolved ? dissolved->rev.value : 0)
-                              .raw("Secrets", secrets_for_backup(*view, with.node.certificate()))
-                              .take());
+  const msg::backup_position position{.confirmed = !local,
+                                      .alone = pair.alone,
+                                      .index = std::max(view->applied_index(), pair.index),
+                                      .time_ms = time_ms,
+                                      .dissolved = dissolved ? dissolved->rev.value : 0,
+                                      .ha_id = with.node.ha_state()->ha_id,
+                                      .epoch = fence.now.which,
+                                      .secrets = secrets_for_backup(*view, with.node.certificate())};
+  co_return json_response(json::encode(position));
 }
 
 /// Also creates the secret of secure params, so that a backup has it before the first value is sealed.
@@ -96,7 +93,7 @@ msg::transaction recovery_key_transaction(const msg::object_view& view, const st
                                 stored ? stored->rev : msg::revision{}});
     tx.mutations.push_back({std::string(prefix), std::string(name), std::move(json)});
   };
-  put(msg::cluster_prefix, msg::recovery_key_key, msg::json_object().text("PublicKey", key).take());
+  put(msg::cluster_prefix, msg::recovery_key_key, json::encode_object("PublicKey", key));
   if (!view.get(msg::cluster_secrets_prefix, msg::secure_param_secret))
     put(msg::cluster_secrets_prefix, msg::secure_param_secret,
         msg::secret_json(net::random_text(secret_bytes)));

@@ -2,6 +2,7 @@
 
 #include "crypto/random.hpp"
 #include "crypto/sealed_value.hpp"
+#include "messages/backup_position.hpp"
 #include "net/tls/signature.hpp"
 #include "nodefiles/state_file.hpp"
 #include "store/cluster_records.hpp"
@@ -210,23 +211,21 @@ recovered_secrets recover_secrets(const std::string& folder, const backup_record
     sealed = sealed || !file.sealed.payload.empty();
     out.encrypted = sealed || file.id.empty();
     const auto plain = key_file.empty() ? std::nullopt : keys.open(file.sealed);
-    document doc;
-    if (!plain || !msg::parse_object(*plain, doc)) {
+    const auto secrets = plain ? json::decode<msg::backup_secrets>(*plain) : std::nullopt;
+    if (!secrets) {
       certificate_lost = certificate_lost || file.has_certificate;
       continue;
     }
     opened = true;
     certificate_lost = false;
-    if (auto secret = msg::text_at(doc, "ParamSecret");
-        !secret.empty() && std::ranges::count(candidates, secret) == 0)
-      candidates.push_back(std::move(secret));
+    if (!secrets->param_secret.empty() && std::ranges::count(candidates, secrets->param_secret) == 0)
+      candidates.push_back(secrets->param_secret);
     if (file.has_certificate) { // the newest, because an earlier one may have expired
-      out.certificate = msg::text_at(doc, "Cert");
-      out.certificate_key = msg::text_at(doc, "Key");
-      out.of_cluster = global && global->consensus_enabled && !msg::flag_at(doc, "OfMember");
+      out.certificate = secrets->cert;
+      out.certificate_key = secrets->key;
+      out.of_cluster = global && global->consensus_enabled && !secrets->of_member;
     }
-    if (doc.HasMember("CA"))
-      json::read_value(doc["CA"], out.ca);
+    out.ca = secrets->ca.value_or(out.ca);
   }
   // Only the newest CA will do, whatever point is restored: an earlier one was replaced because its key had leaked.
   if (!out.ca.cert.empty() && !newest_ca.empty() && net::pem_fingerprint(out.ca.cert) != newest_ca)

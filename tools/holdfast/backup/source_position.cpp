@@ -35,18 +35,10 @@ source_position request_position(session& server, bool local) {
   if (response.status == http_status::service_unavailable)
     throw failure{server.endpoint() + " cannot confirm that it is current (" + error_text(response) +
                   "). Name another member with --from, or copy what this one has with --allow-stale"};
-  rapidjson::Document doc;
-  if (http_status::is_error(response.status) || !msg::parse_object(response.body, doc) ||
-      !doc.HasMember("Secrets"))
+  auto position = json::decode<source_position>(response.body);
+  if (http_status::is_error(response.status) || !position)
     throw failure{server.endpoint() + ": " + error_text(response)};
-  return {.confirmed = msg::flag_at(doc, "Confirmed"),
-          .alone = msg::flag_at(doc, "Alone"),
-          .index = msg::number_at(doc, "Index"),
-          .time_ms = msg::number_at(doc, "Time"),
-          .dissolved = msg::number_at(doc, "Dissolved"),
-          .ha_id = msg::text_at(doc, "HaID"),
-          .epoch = {msg::number_at(doc, "Epoch"), msg::text_at(doc, "Node")},
-          .secrets = msg::json_of(doc["Secrets"])};
+  return std::move(*position);
 }
 
 } // namespace
