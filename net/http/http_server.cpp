@@ -343,10 +343,6 @@ void http_server::move_listener(const std::string& ip) {
   }
 }
 
-void http_server::listen_floating(const std::string& ip) {
-  listen_floating_all({ip});
-}
-
 void http_server::listen_floating_all(const std::vector<std::string>& ips) {
   if (state_->shared->stopping || state_->primary == nullptr)
     return;

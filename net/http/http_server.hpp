@@ -131,9 +131,8 @@ public:
   /// `drain`, which begins after http_limits::stop_spread at the latest, is cut.
   boost::asio::awaitable<void> stop(std::chrono::milliseconds drain);
 
-  /// Also listens on an address that need not be on this host yet, in place of the previous such address. Empty: none.
-  /// Does nothing if a listener covers it already. Throws as listen() does.
-  void listen_floating(const std::string& ip);
+  /// Also listens on addresses that need not be on this host yet, in place of the previous such addresses.
+  /// Skips those that a listener covers already. Throws as listen() does.
   void listen_floating_all(const std::vector<std::string>& ips);
   /// Moves the first listener to another IP address. Connections stay open. Throws as listen() does, and then listens as before.
   void move_listener(const std::string& ip);

@@ -3,8 +3,7 @@
 
 #include "actors/protocol/inspection/actor_names.hpp"
 #include "actors/runtime/inspection/message_trace.hpp"
-#include "util/json_text.hpp"
-#include "util/utf8_repair.hpp"
+#include "util/json_fields.hpp"
 
 #include <fmt/format.h>
 
@@ -22,8 +21,8 @@ constexpr std::size_t most_traces = 4;
 /// Turns times of the steady clock into microseconds of the wall clock, all by one reading, so that their differences stay exact.
 class wall_times {
 public:
-  [[nodiscard]] std::string us(std::int64_t steady_time_ns) const {
-    return std::to_string((steady_time_ns + ahead_ns_) / 1000);
+  [[nodiscard]] std::int64_t us(std::int64_t steady_time_ns) const {
+    return (steady_time_ns + ahead_ns_) / 1000;
   }
 
 private:
@@ -32,16 +31,9 @@ private:
 };
 
 std::string noted_write_json(std::uint64_t id, const noted_write& write, const wall_times& wall) {
-  return msg::json_object()
-      .number("Id", id)
-      .number("Index", write.times.index)
-      .text("Method", write.method)
-      .text("Path", msg::as_utf8(write.path))
-      .text("Principal", write.principal)
-      .raw("AtUs", wall.us(write.times.received_ns))
-      .raw("TookUs", std::to_string(write.times.took_ns() / 1000))
-      .flag("Forwarded", write.times.forwarded)
-      .take();
+  return json::encode_object("Id", id, "Index", write.times.index, "Method", write.method, "Path", write.path,
+                             "Principal", write.principal, "AtUs", wall.us(write.times.received_ns), "TookUs",
+                             write.times.took_ns() / 1000, "Forwarded", write.times.forwarded);
 }
 
 std::string marked_peer(const std::vector<msg::routed_member>& members, std::uint32_t peer) {
@@ -60,15 +52,11 @@ awaitable<void> console_session::trace_write(const console_command& command) {
   if (const auto* write = with_.writes.find(command.write))
     out_.send("write", noted_write_json(command.id, *write, wall));
   for (const auto& mark : with_.writes.marks_of(command.write))
-    out_.send("mark", msg::json_object()
-                          .number("Id", command.id)
-                          .number("Index", command.write)
-                          .text("Step", to_string(mark.step))
-                          .text("Peer", marked_peer(members_, mark.peer))
-                          .raw("AtUs", wall.us(mark.at_ns))
-                          .raw("ClockOffsetUs", std::to_string(clock ? clock->clock_offset_us : 0))
-                          .raw("ClockErrorUs", std::to_string(clock ? clock->clock_error_us : -1))
-                          .take());
+    out_.send("mark",
+              json::encode_object("Id", command.id, "Index", command.write, "Step", to_string(mark.step),
+                                  "Peer", marked_peer(members_, mark.peer), "AtUs", wall.us(mark.at_ns),
+                                  "ClockOffsetUs", clock ? clock->clock_offset_us : 0, "ClockErrorUs",
+                                  clock ? clock->clock_error_us : -1));
 }
 
 void console_session::trace_slowest(const console_command& command) {
@@ -110,32 +98,23 @@ awaitable<void> console_session::trace_actor(console_command command, runtime::c
         continue;
       ++shown;
       const auto sender = protocol::with_member_names(from, members_);
+      const bool from_actor = with_.directory->find(runtime::label_text(message.sender)) != nullptr;
       out_.send("message",
-                msg::json_object()
-                    .number("Id", command.id)
-                    .text("Actor", command.actor)
-                    .text("Word", runtime::word_text(message.word))
-                    .text("From", with_.directory->find(runtime::label_text(message.sender)) ? sender : "")
-                    .text("Sender", sender)
-                    .raw("AtUs", wall.us(message.began_ns))
-                    .raw("WaitedUs", std::to_string(message.waited_ns < 0 ? -1 : message.waited_ns / 1000))
-                    .raw("TookUs", std::to_string(message.took_ns / 1000))
-                    .text("Task", runtime::label_text(message.task))
-                    .text("Awaited", runtime::label_text(message.awaited))
-                    .raw("AwaitedUs", std::to_string(message.awaited == nullptr ? 0 : message.awaited_ns / 1000))
-                    .take());
+                json::encode_object("Id", command.id, "Actor", command.actor, "Word",
+                                    runtime::word_text(message.word), "From", from_actor ? sender : "",
+                                    "Sender", sender, "AtUs", wall.us(message.began_ns), "WaitedUs",
+                                    message.waited_ns < 0 ? -1 : message.waited_ns / 1000, "TookUs",
+                                    message.took_ns / 1000, "Task", runtime::label_text(message.task),
+                                    "Awaited", runtime::label_text(message.awaited), "AwaitedUs",
+                                    message.awaited == nullptr ? 0 : message.awaited_ns / 1000));
     }
     if (shown >= command.count || lasted >= command.span)
       break;
     co_await rest(trace_step);
   }
   traces_.erase(command.id);
-  out_.send("traced", msg::json_object()
-                          .number("Id", command.id)
-                          .text("Actor", command.actor)
-                          .number("Shown", shown)
-                          .number("LeftOut", matched - shown)
-                          .take());
+  out_.send("traced", json::encode_object("Id", command.id, "Actor", command.actor, "Shown", shown, "LeftOut",
+                                          matched - shown));
 }
 
 } // namespace holdfast::api

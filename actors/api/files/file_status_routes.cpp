@@ -5,7 +5,7 @@
 #include "actors/api/http/router.hpp"
 #include "actors/serving/file_client.hpp"
 #include "util/http_status.hpp"
-#include "util/json_text.hpp"
+#include "util/json_fields.hpp"
 #include "util/json_value.hpp"
 
 #include <utility>
@@ -19,49 +19,25 @@ using boost::asio::awaitable;
 
 constexpr std::size_t longest_file_order = 4096;
 
-std::string held_by_json(const msg::member_files& member, bool own, std::uint64_t rate) {
-  return msg::json_object()
-      .text("Id", member.consensus_id)
-      .flag("Self", own)
-      .flag("Heard", member.heard)
-      .number("Names", member.state.names)
-      .number("Bytes", member.state.bytes)
-      .number("Missing", member.state.missing)
-      .number("MissingBytes", member.state.missing_bytes)
-      .number("FreeBytes", member.state.free_bytes)
-      .flag("Full", member.state.full)
-      .flag("RootFailed", member.state.root_failed)
-      .number("Rate", rate)
-      .take();
-}
-
 /// `own_id`: ConsensusID of this node. Only its own rate is known.
 std::string files_status_json(const msg::files_status& status, const std::string& own_id) {
-  std::vector<std::string> members{held_by_json({own_id, true, status.own}, true, status.pull_rate)};
-  for (const auto& member : status.others)
-    members.push_back(held_by_json(member, false, 0));
-  std::vector<std::string> lost;
-  for (const auto& name : status.lost)
-    lost.push_back(msg::json_string(name));
-  std::vector<std::string> missing;
-  for (const auto& name : status.missing)
-    missing.push_back(msg::json_string(name));
-  return msg::json_object()
-      .raw("Members", msg::json_list(members))
-      .number("Uploads", status.uploads)
-      .number("Bad", status.bad)
-      .number("Repaired", status.repaired)
-      .number("Strangers", status.strangers)
-      .number("Aside", status.aside)
-      .text("AsideDirectory", status.aside_directory)
-      .raw("ScrubbedSeconds", std::to_string(status.scrubbed_s))
-      .raw("Lost", msg::json_list(lost))
-      .raw("MissingNames", msg::json_list(missing))
-      .text("SharesTreeWith", status.shares_tree_with)
-      .text("NamesClash", status.names_clash)
-      .text("Trouble", status.trouble)
-      .text("RootTrouble", status.root_trouble)
-      .take();
+  auto members = status.others;
+  members.insert(members.begin(), {own_id, true, status.own});
+  const json::objects held(members, [&](auto& map, const msg::member_files& member) {
+    const bool own = &member == members.data();
+    const auto& state = member.state;
+    map("Id", member.consensus_id, "Self", own, "Heard", member.heard, "Names", state.names, "Bytes",
+        state.bytes);
+    map("Missing", state.missing, "MissingBytes", state.missing_bytes, "FreeBytes", state.free_bytes);
+    map("Full", state.full, "RootFailed", state.root_failed, "Rate", own ? status.pull_rate : 0);
+  });
+  return json::encode(json::object([&](auto& map) {
+    map("Members", held, "Uploads", status.uploads, "Bad", status.bad, "Repaired", status.repaired);
+    map("Strangers", status.strangers, "Aside", status.aside, "AsideDirectory", status.aside_directory);
+    map("ScrubbedSeconds", status.scrubbed_s, "Lost", status.lost, "MissingNames", status.missing);
+    map("SharesTreeWith", status.shares_tree_with, "NamesClash", status.names_clash);
+    map("Trouble", status.trouble, "RootTrouble", status.root_trouble);
+  }));
 }
 
 [[noreturn]] void refuse_file_order(const request_context& ctx, std::string why, unsigned status) {

@@ -5,7 +5,7 @@
 #include "objects/model/model.hpp"
 #include "objects/scopes.hpp"
 #include "store/fault_tolerance.hpp"
-#include "util/json_text.hpp"
+#include "util/json_fields.hpp"
 #include "util/limit_values.hpp"
 
 #include <cmath>
@@ -14,94 +14,40 @@ namespace holdfast::api {
 
 namespace {
 
-using msg::object_writer;
+using json::field_writer;
 
 std::string server_hostname(const node_facts& facts, const msg::ha_state& state) {
   const auto name = serving::configured_hostname(state);
   return name.empty() && state.enabled ? facts.hostname : name;
 }
 
-void write_global(object_writer& out, const node_facts& facts, const msg::ha_state& state, msg::secrets how) {
-  out.flag("LoadBalanced", state.load_balanced);
-  out.flag("Enabled", state.enabled);
-  out.flag("ConsensusEnabled", state.consensus_enabled);
-  out.text("ConsensusJoin", state.consensus_join);
-  out.text("VirtAddr", state.virt_addr);
-  out.text("ServerHostname", server_hostname(facts, state));
-  out.text("ActiveUri", state.active_uri);
-  out.text("Token", how == msg::secrets::keep ? state.token : std::string());
-  out.text("HaID", state.ha_id);
-  out.flag("Valid", state.valid);
-  out.key("Roots");
-  out.raw().StartArray();
-  for (const auto& root : state.roots) {
-    out.raw().StartObject();
-    out.key("Data");
-    out.raw().StartArray();
-    for (const auto& der : root.data)
-      out.raw().String(der.data(), static_cast<rapidjson::SizeType>(der.size()));
-    out.raw().EndArray();
-    out.text("Key", how == msg::secrets::keep ? root.key : std::string());
-    out.raw().EndObject();
-  }
-  out.raw().EndArray();
-}
-
 /// Only this node's own record is known here. The records of other members come with their rows.
-void write_node(object_writer& out, const msg::ha_state& state, const msg::consensus_status& status,
-                const std::string& member) {
-  const bool self = member == state.consensus_id;
-  out.raw().StartObject();
-  out.text("ConsensusID", member);
-  out.text("VirtInterface", self ? state.virt_interface : std::string());
-  out.text("VirtInterfaceScript", self ? state.virt_interface_script : std::string());
-  out.text("ConsensusAddr", self ? state.consensus_addr : std::string());
-  out.text("ApiUrl", self ? state.api_url : std::string());
-  out.flag("Passive", member != status.active_id);
-  out.flag("Observer", self && state.observer);
-  out.flag("Offline", false);
-  out.number("LastArtifactCommitHandled", self ? status.applied_index : 0);
-  out.raw().EndObject();
-}
-
-void write_row(object_writer& out, const msg::member_row& row) {
-  out.raw().StartObject();
-  out.text("ConsensusID", row.consensus_id);
-  out.text("Name", row.name);
-  out.text("VirtInterface", row.virt_interface);
-  out.text("VirtInterfaceScript", row.virt_interface_script);
-  out.text("ConsensusAddr", row.consensus_addr);
-  out.text("ApiUrl", row.api_url);
-  out.text("ApiFingerprint", row.api_fingerprint);
-  out.text("ClusterFingerprint", row.cluster_fingerprint);
-  out.flag("Passive", row.passive);
-  out.flag("Observer", row.observer);
-  out.flag("Offline", row.offline);
-  out.number("LastArtifactCommitHandled", row.handled);
-  out.raw().EndObject();
-}
-
-void write_nodes(object_writer& out, const msg::ha_state& state, const msg::consensus_status& status) {
-  out.raw().StartArray();
-  // Rows tell all of each member. Without them only the members' names are known.
-  if (!status.rows.empty()) {
-    for (const auto& row : status.rows)
-      write_row(out, row);
-    out.raw().EndArray();
-    return;
+msg::member_row row_without_record(const msg::ha_state& state, const msg::consensus_status& status,
+                                   const std::string& member) {
+  msg::member_row row;
+  row.consensus_id = member;
+  row.passive = member != status.active_id;
+  if (member == state.consensus_id) {
+    row.virt_interface = state.virt_interface;
+    row.virt_interface_script = state.virt_interface_script;
+    row.consensus_addr = state.consensus_addr;
+    row.api_url = state.api_url;
+    row.observer = state.observer;
+    row.handled = status.applied_index;
   }
-  if (status.members.empty())
-    write_node(out, state, status, state.consensus_id);
-  for (const auto& member : status.members)
-    write_node(out, state, status, member);
-  out.raw().EndArray();
+  return row;
 }
 
-void write_cluster(object_writer& out, const node_facts& facts, const msg::ha_state& state,
+void write_cluster(const field_writer& map, const node_facts& facts, const msg::ha_state& state,
                    const msg::consensus_status& status) {
-  write_global(out, facts, state, msg::secrets::blank);
-  out.key("Nodes");
-  write_nodes(out, state, status);
+  map("LoadBalanced", state.load_balanced, "Enabled", state.enabled, "ConsensusEnabled",
+      state.consensus_enabled);
+  map("ConsensusJoin", state.consensus_join, "VirtAddr", state.virt_addr);
+  map("ServerHostname", server_hostname(facts, state), "ActiveUri", state.active_uri, "Token", "");
+  map("HaID", state.ha_id, "Valid", state.valid);
+  map("Roots", json::objects(state.roots, [](auto& root, auto& one) { root("Data", one.data, "Key", ""); }));
+  const auto nodes = peers_json(state, status);
+  map("Nodes", json::verbatim(nodes));
 }
 
 std::vector<std::string> warnings_of(const msg::ha_state& state, const msg::consensus_status& status) {
@@ -114,122 +60,76 @@ std::vector<std::string> warnings_of(const msg::ha_state& state, const msg::cons
   return out;
 }
 
-void write_texts(object_writer& out, std::string_view name, const std::vector<std::string>& texts) {
-  out.key(name);
-  out.raw().StartArray();
-  for (const auto& text : texts)
-    out.raw().String(text.data(), static_cast<rapidjson::SizeType>(text.size()));
-  out.raw().EndArray();
-}
-
-void write_scopes(object_writer& out) {
-  out.key("scopes");
-  out.raw().StartObject();
-  for (const auto& [scope, actions] : static_scopes()) {
-    out.key(scope);
-    out.raw().StartObject();
-    for (const auto& action : actions) {
-      out.key(action);
-      out.raw().StartObject();
-      out.raw().EndObject();
-    }
-    out.raw().EndObject();
-  }
-  out.raw().EndObject();
-}
-
 /// Only the active node knows counts and rights (contract §7.1).
-void write_active_part(object_writer& out, bool active, const msg::object_view* view) {
-  out.key("stats");
-  out.raw().StartArray();
-  if (active && view != nullptr) {
-    for (const auto prefix : installed_model().counted_kinds) {
-      out.raw().StartObject();
-      out.text("name", std::string(prefix) + ".count");
-      out.number("count", view->count(prefix));
-      out.raw().EndObject();
-    }
-  }
-  out.raw().EndArray();
-  if (active) {
-    write_scopes(out);
-  } else {
-    out.key("scopes");
-    out.raw().StartObject();
-    out.raw().EndObject();
-  }
-}
-
-void write_dates(object_writer& out, const msg::license_facts& license) {
-  // A client reads a date that is present as a real date, so an absent one is left out.
-  if (!license.soft_expires.empty())
-    out.text("SoftExpireDate", license.soft_expires);
-  if (!license.hard_expires.empty())
-    out.text("HardExpireDate", license.hard_expires);
+void write_active_part(const field_writer& map, bool active, const msg::object_view* view) {
+  const auto kinds = std::span(installed_model().counted_kinds);
+  const auto counted = kinds.first(active && view != nullptr ? kinds.size() : 0);
+  map("stats", json::objects(counted, [&](auto& stat, std::string_view prefix) {
+        stat("name", std::string(prefix) + ".count", "count", view->count(prefix));
+      }));
+  map("scopes", json::object([&](auto& scopes) {
+        if (!active)
+          return;
+        for (const auto& scope : static_scopes())
+          scopes(scope.first, json::object([&](auto& actions) {
+                   for (const auto& action : scope.second)
+                     actions(action, json::object([](auto&) {}));
+                 }));
+      }));
 }
 
 /// LIC-05. `Licenses` has the form of the existing client; the keys beside it are those of the document.
-void write_license(object_writer& out, const std::optional<msg::license_facts>& license) {
-  out.key("License");
-  out.raw().StartObject();
-  if (!license) {
-    out.empty_list("Licenses");
-    out.raw().EndObject();
-    return;
-  }
-  out.flag("Valid", license->valid);
-  out.text("Reason", license->reason);
-  write_texts(out, "Features", license->features);
-  write_texts(out, "Endpoints", license->endpoints);
-  out.text("HaID", license->ha_id);
-  write_dates(out, *license);
-  out.key("Licenses");
-  out.raw().StartArray();
-  for (const auto& feature : license->features) {
-    out.raw().StartObject();
-    out.text("Name", feature);
-    write_dates(out, *license);
-    out.flag("Active", license->active);
-    out.flag("Expired", license->expired);
-    out.raw().EndObject();
-  }
-  out.raw().EndArray();
-  out.raw().EndObject();
+void write_license(const field_writer& map, const std::optional<msg::license_facts>& license) {
+  if (!license)
+    return map("Licenses", std::vector<std::string>());
+  // A client reads a date that is present as a real date, so an absent one is left out.
+  const json::if_set soft(license->soft_expires);
+  const json::if_set hard(license->hard_expires);
+  map("Valid", license->valid, "Reason", license->reason, "Features", license->features);
+  map("Endpoints", license->endpoints, "HaID", license->ha_id, "SoftExpireDate", soft, "HardExpireDate",
+      hard);
+  map("Licenses", json::objects(license->features, [&](auto& one, const std::string& feature) {
+        one("Name", feature, "SoftExpireDate", soft, "HardExpireDate", hard);
+        one("Active", license->active, "Expired", license->expired);
+      }));
 }
 
 /// A member that misses no more entries than this is called in step: so many are on their way under load.
 constexpr std::uint64_t in_step = 256;
 
+struct passive_state {
+  std::string_view id;
+  std::string_view address;
+  std::string_view state;
+  bool electable;
+
+  static void fields(auto& self, auto&& map) {
+    map("id", self.id, "address", self.address, "state", self.state, "electable", self.electable);
+  }
+};
+
 /// How far each passive node is behind. Only the active node knows (contract §7.1).
-void write_passives(object_writer& out, const msg::ha_state& state, const msg::consensus_status& status,
-                    const msg::standby_status* pair) {
+std::vector<passive_state> passives_of(const msg::ha_state& state, const msg::consensus_status& status,
+                                       const msg::standby_status* pair) {
   const bool active = !status.active_id.empty() && status.active_id == status.node_id;
-  out.key("ha_passive_state");
-  out.raw().StartArray();
+  std::vector<passive_state> out;
   if (pair != nullptr) {
     for (const auto& row : pair->streams) {
-      if (row.purpose == msg::stream_purpose::backup)
-        continue; // no node at all
-      out.raw().StartObject();
-      out.text("id", row.node);
-      out.text("address", row.address);
-      out.text("state", to_string(row.state));
-      out.flag("electable", row.electable);
-      out.raw().EndObject();
+      if (row.purpose != msg::stream_purpose::backup) // no node at all
+        out.push_back({row.node, row.address, to_string(row.state), row.electable});
     }
   }
   for (const auto& row : status.rows) {
     if (!active || !state.consensus_enabled || !row.passive)
       continue;
     const bool behind = row.learner || row.logged + in_step < status.commit_index;
-    out.raw().StartObject();
-    out.text("id", row.consensus_id);
-    out.text("address", row.consensus_addr);
-    out.text("state", row.offline ? "Connecting" : behind ? "Syncing" : "In-Sync");
-    out.flag("electable", !row.offline && !behind && !row.observer);
-    out.raw().EndObject();
+    out.push_back({row.consensus_id, row.consensus_addr,
+                   row.offline ? "Connecting"
+                   : behind    ? "Syncing"
+                               : "In-Sync",
+                   !row.offline && !behind && !row.observer});
   }
-  out.raw().EndArray();
+  return out;
 }
 
 /// What needs somebody's attention in a synchronous pair.
@@ -243,40 +143,26 @@ void add_pair_errors(const msg::standby_status& pair, std::vector<std::string>& 
 }
 
 /// The virtual address as this node sees it; times are milliseconds before now, -1: never.
-void write_vip(object_writer& out, const msg::ha_state& state, const msg::consensus_status& status,
+void write_vip(const field_writer& map, const msg::ha_state& state, const msg::consensus_status& status,
                const std::optional<msg::vip_status>& vip, const msg::standby_status* pair) {
   const bool follows = pair != nullptr && pair->role != msg::standby_role::active;
-  out.key("vip");
-  out.raw().StartObject();
-  out.text("mode", !state.consensus_enabled && pair == nullptr ? "none"
-                   : state.load_balanced                       ? "load-balanced"
-                   : state.virt_interface_script.empty()       ? "address"
-                                                               : "script");
-  out.text("address", state.virt_addr);
-  out.text("interface", state.virt_interface);
-  out.text("holder", state.load_balanced ? std::string() : follows ? pair->active_id : status.active_id);
-  if (vip) {
-    out.flag("holding", vip->holding);
-    out.number("epoch", status.term);
-    out.signed_number("lease_left_ms", vip->lease_left_ms);
-    out.flag("link_up", vip->link_up);
-    out.text("trouble", vip->trouble);
-    out.text("last_error", vip->last_error);
-    out.signed_number("last_announcement_ago_ms", vip->announced_ms);
-    out.key("guard");
-    out.raw().StartObject();
-    out.flag("ready", vip->guard_ready);
-    out.text("missing", vip->guard_missing);
-    out.number("restarts", vip->guard_restarts);
-    out.raw().EndObject();
-    out.key("conflicts");
-    out.raw().StartObject();
-    out.number("count", vip->conflicts);
-    out.text("mac", vip->conflict_mac);
-    out.signed_number("ago_ms", vip->conflict_ms);
-    out.raw().EndObject();
-  }
-  out.raw().EndObject();
+  map("mode", !state.consensus_enabled && pair == nullptr ? "none"
+              : state.load_balanced                       ? "load-balanced"
+              : state.virt_interface_script.empty()       ? "address"
+                                                          : "script");
+  map("address", state.virt_addr, "interface", state.virt_interface);
+  map("holder", state.load_balanced ? std::string() : follows ? pair->active_id : status.active_id);
+  if (!vip)
+    return;
+  map("holding", vip->holding, "epoch", status.term, "lease_left_ms", vip->lease_left_ms, "link_up",
+      vip->link_up);
+  map("trouble", vip->trouble, "last_error", vip->last_error, "last_announcement_ago_ms", vip->announced_ms);
+  map("guard", json::object([&](auto& guard) {
+        guard("ready", vip->guard_ready, "missing", vip->guard_missing, "restarts", vip->guard_restarts);
+      }));
+  map("conflicts", json::object([&](auto& conflicts) {
+        conflicts("count", vip->conflicts, "mac", vip->conflict_mac, "ago_ms", vip->conflict_ms);
+      }));
 }
 
 /// This node's own state: whether it hears a leader, and how much of the log it has applied.
@@ -289,17 +175,24 @@ std::string_view status_word(const msg::consensus_status& status) {
   return settled && status.applied_index + in_step >= status.commit_index ? "In-Sync" : "Syncing";
 }
 
-void write_limits(object_writer& out) {
-  out.key("limits");
-  out.raw().StartObject();
-  for (const auto& row : msg::all_limits()) {
-    out.key(row.name);
-    out.raw().StartObject();
-    out.number("value", row.value);
-    out.text("unit", row.unit);
-    out.raw().EndObject();
-  }
-  out.raw().EndObject();
+void write_limits(const field_writer& map) {
+  for (const auto& row : msg::all_limits())
+    map(row.name, json::object([&](auto& limit) { limit("value", row.value, "unit", row.unit); }));
+}
+
+void write_server(const field_writer& map, const node_facts& facts, const msg::ha_state& state) {
+#ifdef __aarch64__
+  map("arch", "arm64");
+#else
+  map("arch", "amd64");
+#endif
+  map("os", "linux", "version", "v" + facts.version, "id", facts.id, "local_id", facts.local_id);
+  map("ha_id", state.ha_id.empty() ? facts.id : state.ha_id, "api_port", facts.api_port, "file_port",
+      facts.boot_port);
+  map("secure_file_port", 0, "dhcp_port", 0, "binl_port", 0, "tftp_port", 0, "dns_port", 0);
+  map("tftp_enabled", false, "dhcp_enabled", facts.serves_dhcp && facts.serves_dhcp(), "binl_enabled", false);
+  map("prov_enabled", facts.boot_port != 0, "secure_prov_enabled", false, "dns_enabled", false);
+  map("address", facts.address, "server_hostname", server_hostname(facts, state), "manager", false);
 }
 
 } // namespace
@@ -310,60 +203,26 @@ std::string info_json(const node_facts& facts, const msg::ha_state& state,
                       const msg::standby_status* pair) {
   const bool follows = pair != nullptr && pair->role != msg::standby_role::active;
   const bool active = !follows && !status.active_id.empty() && status.active_id == status.node_id;
-  object_writer out;
-  out.raw().StartObject();
-#ifdef __aarch64__
-  out.text("arch", "arm64");
-#else
-  out.text("arch", "amd64");
-#endif
-  out.text("os", "linux");
-  out.text("version", "v" + facts.version);
-  out.text("id", facts.id);
-  out.text("local_id", facts.local_id);
-  out.text("ha_id", state.ha_id.empty() ? facts.id : state.ha_id);
-  out.number("api_port", facts.api_port);
-  out.number("file_port", facts.boot_port);
-  for (const char* port : {"secure_file_port", "dhcp_port", "binl_port", "tftp_port", "dns_port"})
-    out.number(port, 0);
-  for (const char* service :
-       {"tftp_enabled", "dhcp_enabled", "binl_enabled", "prov_enabled", "secure_prov_enabled", "dns_enabled"})
-    out.flag(service, std::string_view(service) == "dhcp_enabled"
-                          ? facts.serves_dhcp && facts.serves_dhcp()
-                          : facts.boot_port != 0 && std::string_view(service) == "prov_enabled");
-  out.text("address", facts.address);
-  out.text("server_hostname", server_hostname(facts, state));
-  out.flag("manager", false);
-  write_active_part(out, active, view);
-  write_license(out, active ? license : std::nullopt);
-  out.key("features");
-  out.raw().StartArray();
-  for (const auto flag : installed_model().features)
-    out.raw().String(flag.data(), static_cast<rapidjson::SizeType>(flag.size()));
-  out.raw().EndArray();
+  const bool alone = active && pair == nullptr && !state.consensus_enabled;
   auto errors = warnings_of(state, status);
   if (active && license && !license->warning.empty())
     errors.push_back(license->warning);
   if (pair != nullptr)
     add_pair_errors(*pair, errors);
-  write_texts(out, "errors", errors);
-  out.flag("ha_enabled", state.enabled);
-  out.text("ha_virtual_address", state.virt_addr);
-  out.flag("ha_is_active", active);
-  out.text("ha_status", follows ? to_string(pair->state) : status_word(status));
-  const bool alone = active && pair == nullptr && !state.consensus_enabled;
-  out.text("ha_active_id", alone ? facts.id : follows ? pair->active_id : status.active_id);
-  out.text("ha_consensus_id", state.consensus_id);
-  out.text("uuid", state.consensus_id);
-  write_passives(out, state, status, active ? pair : nullptr);
-  write_vip(out, state, status, vip, pair);
-  write_limits(out);
-  out.key("ClusterState");
-  out.raw().StartObject();
-  write_cluster(out, facts, state, status);
-  out.raw().EndObject();
-  out.raw().EndObject();
-  return out.take();
+  return json::encode(json::object([&](auto& map) {
+    write_server(map, facts, state);
+    write_active_part(map, active, view);
+    map("License", json::object([&](auto& inner) { write_license(inner, active ? license : std::nullopt); }));
+    map("features", installed_model().features, "errors", errors, "ha_enabled", state.enabled);
+    map("ha_virtual_address", state.virt_addr, "ha_is_active", active);
+    map("ha_status", follows ? to_string(pair->state) : status_word(status));
+    map("ha_active_id", alone ? facts.id : follows ? pair->active_id : status.active_id);
+    map("ha_consensus_id", state.consensus_id, "uuid", state.consensus_id);
+    map("ha_passive_state", passives_of(state, status, active ? pair : nullptr));
+    map("vip", json::object([&](auto& inner) { write_vip(inner, state, status, vip, pair); }));
+    map("limits", json::object(write_limits));
+    map("ClusterState", json::object([&](auto& inner) { write_cluster(inner, facts, state, status); }));
+  }));
 }
 
 node_facts as_reached(node_facts facts, const net::http_head& head) {
@@ -380,66 +239,46 @@ std::string state_json(const node_facts& facts, msg::ha_state state) {
 }
 
 std::string peers_json(const msg::ha_state& state, const msg::consensus_status& status) {
-  object_writer out;
-  write_nodes(out, state, status);
-  return out.take();
+  // Rows tell all of each member. Without them only the members' names are known.
+  const bool recorded = !status.rows.empty();
+  auto rows = status.rows;
+  if (!recorded)
+    for (const auto& member : status.members.empty() ? std::vector{state.consensus_id} : status.members)
+      rows.push_back(row_without_record(state, status, member));
+  const auto if_recorded = [&](std::string_view text) {
+    return recorded ? std::optional(text) : std::nullopt;
+  };
+  return json::encode(json::objects(rows, [&](auto& map, const msg::member_row& row) {
+    map("ConsensusID", row.consensus_id, "Name", if_recorded(row.name), "VirtInterface", row.virt_interface);
+    map("VirtInterfaceScript", row.virt_interface_script, "ConsensusAddr", row.consensus_addr, "ApiUrl",
+        row.api_url);
+    map("ApiFingerprint", if_recorded(row.api_fingerprint), "ClusterFingerprint",
+        if_recorded(row.cluster_fingerprint));
+    map("Passive", row.passive, "Observer", row.observer, "Offline", row.offline);
+    map("LastArtifactCommitHandled", row.handled);
+  }));
 }
 
 std::string fullstate_json(const node_facts& facts, const msg::ha_state& state,
                            const msg::consensus_status& status) {
-  object_writer out;
-  out.raw().StartObject();
-  write_cluster(out, facts, state, status);
   const auto voters = status.voters != 0 ? status.voters : status.members.size();
-  out.number("FaultTolerance", msg::tolerated_failures(voters));
-  write_texts(out, "Warnings", warnings_of(state, status));
-  out.raw().EndObject();
-  return out.take();
-}
-
-std::string introduction_json(const node_facts& facts, const msg::ha_state& state) {
-  object_writer out;
-  out.raw().StartObject();
-  write_global(out, facts, state, msg::secrets::keep);
-  out.raw().EndObject();
-  return out.take();
+  return json::encode(json::object([&](auto& map) {
+    write_cluster(map, facts, state, status);
+    map("FaultTolerance", msg::tolerated_failures(voters), "Warnings", warnings_of(state, status));
+  }));
 }
 
 std::string actors_json(const std::vector<msg::actor_row>& rows, const std::vector<double>& per_second) {
-  object_writer out;
-  out.raw().StartArray();
-  for (std::size_t at = 0; at < rows.size(); ++at) {
-    const auto& row = rows[at];
-    out.raw().StartObject();
-    out.text("Name", row.name);
-    out.text("Parent", row.parent);
-    out.text("State", row.state);
-    out.number("Id", row.id);
-    out.number("Messages", row.messages);
-    out.key("PerSecond");
+  return json::encode(json::objects(rows, [&](auto& map, const msg::actor_row& row) {
     constexpr double tenths = 10;
-    out.raw().Double(at < per_second.size() ? std::round(per_second[at] * tenths) / tenths : 0);
-    out.number("MeanNs", row.messages == 0 ? 0 : row.busy_ns / row.messages);
-    out.number("BusyNs", row.busy_ns);
-    out.number("LongestNs", row.longest_ns);
-    out.number("Mailbox", row.mailbox);
-    out.number("MailboxHigh", row.mailbox_high);
-    out.number("Restarts", row.restarts);
-    out.key("StartedMs");
-    out.raw().Int64(row.started_ms);
-    out.text("LastError", row.last_error);
-    for (const auto& [key, names] :
-         {std::pair("Watches", &row.watches), std::pair("WatchedBy", &row.watched_by)}) {
-      out.key(key);
-      out.raw().StartArray();
-      for (const auto& name : *names)
-        out.raw().String(name.c_str());
-      out.raw().EndArray();
-    }
-    out.raw().EndObject();
-  }
-  out.raw().EndArray();
-  return out.take();
+    const auto at = static_cast<std::size_t>(&row - rows.data());
+    map("Name", row.name, "Parent", row.parent, "State", row.state, "Id", row.id, "Messages", row.messages);
+    map("PerSecond", at < per_second.size() ? std::round(per_second[at] * tenths) / tenths : 0);
+    map("MeanNs", row.messages == 0 ? 0 : row.busy_ns / row.messages, "BusyNs", row.busy_ns);
+    map("LongestNs", row.longest_ns, "Mailbox", row.mailbox, "MailboxHigh", row.mailbox_high);
+    map("Restarts", row.restarts, "StartedMs", row.started_ms, "LastError", row.last_error);
+    map("Watches", row.watches, "WatchedBy", row.watched_by);
+  }));
 }
 
 std::int64_t certificate_end(const net::pem_pair& pem) {

@@ -1,5 +1,5 @@
 // The JSON of info and system/* (contract §7.1, §8.1; requirements STA-*). Pure; any thread. Nothing in here
-// holds a secret except introduction_json.
+// holds a secret.
 #pragma once
 
 #include "actors/api/system/node_client.hpp"
@@ -37,8 +37,6 @@ namespace holdfast::api {
 /// ClusterState plus Warnings (PRE-14), without secrets (STA-06).
 [[nodiscard]] std::string fullstate_json(const node_facts& facts, const msg::ha_state& state,
                                          const msg::consensus_status& status);
-/// GlobalHaState with Token and the roots' keys: superusers alone.
-[[nodiscard]] std::string introduction_json(const node_facts& facts, const msg::ha_state& state);
 
 /// One row an actor, keys as msg::actor_row in Go's case, with its rate and its mean time per message.
 [[nodiscard]] std::string actors_json(const std::vector<msg::actor_row>& rows,

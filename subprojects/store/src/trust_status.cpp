@@ -1,6 +1,6 @@
 #include "store/trust_status.hpp"
 
-#include "util/json_text.hpp"
+#include "util/json_fields.hpp"
 
 #include <fmt/chrono.h>
 
@@ -14,13 +14,6 @@ std::string rfc3339(std::int64_t seconds) {
   return fmt::format("{:%Y-%m-%dT%H:%M:%SZ}", fmt::gmtime(static_cast<std::time_t>(seconds)));
 }
 
-std::string json_names(const std::vector<std::string>& names) {
-  std::vector<std::string> quoted;
-  for (const auto& name : names)
-    quoted.push_back(json_string(name));
-  return json_list(quoted);
-}
-
 } // namespace
 
 bool trust_status::spreads() const {
@@ -29,26 +22,16 @@ bool trust_status::spreads() const {
 }
 
 std::string to_json(const std::vector<root_row>& roots) {
-  std::vector<std::string> rows;
-  for (const auto& root : roots)
-    rows.push_back(json_object()
-                       .number("Number", root.number)
-                       .text("Fingerprint", root.fingerprint)
-                       .text("Made", rfc3339(root.made_s))
-                       .text("Ends", rfc3339(root.ends_s))
-                       .flag("Signs", root.signs)
-                       .raw("BelievedBy", json_names(root.believed))
-                       .take());
-  return json_list(rows);
+  return json::encode(json::objects(roots, [](auto& map, const root_row& root) {
+    map("Number", root.number, "Fingerprint", root.fingerprint, "Made", rfc3339(root.made_s));
+    map("Ends", rfc3339(root.ends_s), "Signs", root.signs, "BelievedBy", root.believed);
+  }));
 }
 
 std::string to_json(const trust_status& status) {
-  return json_object()
-      .number("Root", status.roots.empty() ? 0 : status.roots.front().number)
-      .text("Phase", status.spreads() ? "spreads" : "steady")
-      .flag("Done", status.done)
-      .raw("Behind", json_names(status.behind))
-      .take();
+  return json::encode_object("Root", status.roots.empty() ? 0 : status.roots.front().number, "Phase",
+                             status.spreads() ? "spreads" : "steady", "Done", status.done, "Behind",
+                             status.behind);
 }
 
 } // namespace holdfast::msg
