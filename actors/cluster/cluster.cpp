@@ -205,14 +205,14 @@ awaitable<msg::cluster_answer> cluster::enrol(msg::enrol_node call) {
 awaitable<void> cluster::await_certificates() {
   co_await upkeep_.publish();
   const std::function<bool()> issued = [this] { return !config_.awaits_certificate(); };
-  const bool changed = co_await wait_until(issued, std::chrono::seconds(3));
+  const bool changed = co_await runtime::wait_until(issued, std::chrono::seconds(3));
   poke();
   const std::function<bool()> recorded = [this] {
     const auto own = known_.records().members.find(known_.state->consensus_id);
     return own == known_.records().members.end() || own->second.api_fingerprint == config_.api_fingerprint();
   };
   if (changed)
-    co_await wait_until(recorded, std::chrono::seconds(1));
+    co_await runtime::wait_until(recorded, std::chrono::seconds(1));
 }
 
 std::vector<std::string> cluster::newcomers() const {

@@ -24,15 +24,6 @@ constexpr auto fate_limit = 12s;
 
 } // namespace
 
-awaitable<bool> wait_until(const std::function<bool()>& condition, std::chrono::milliseconds limit) {
-  for (const auto deadline = runtime::clock::now() + limit; !condition();) {
-    if (runtime::clock::now() >= deadline)
-      co_return false;
-    co_await runtime::sleep_for(10ms);
-  }
-  co_return true;
-}
-
 awaitable<msg::view_ptr> own_node::view(msg::consistency how, std::chrono::milliseconds limit) {
   const auto restarts = restarts_;
   const auto read = co_await config_.ask->ask(config_.replay, limit, msg::read_atom::value, how);
@@ -149,7 +140,7 @@ awaitable<std::string> own_node::begin_life(group_plan plan) {
   const std::function<bool()> started = [&] {
     return known_.has_members() && known_.members().self == expected;
   };
-  const bool in_time = co_await wait_until(started, life_limit);
+  const bool in_time = co_await runtime::wait_until(started, life_limit);
   co_return in_time ? "" : "the consensus group did not restart; see the log";
 }
 

@@ -9,10 +9,6 @@
 
 namespace holdfast::cluster {
 
-/// False if `condition` does not hold within `limit`.
-boost::asio::awaitable<bool> wait_until(const std::function<bool()>& condition,
-                                        std::chrono::milliseconds limit);
-
 class own_node {
 public:
   /// Both are borrowed.

@@ -265,6 +265,16 @@ task sleep_for(clock::duration span) {
   co_await delay.async_wait(asio::use_awaitable);
 }
 
+asio::awaitable<bool> wait_until(const std::function<bool()>& condition, clock::duration limit,
+                                 clock::duration interval) {
+  for (const auto deadline = clock::now() + limit; !condition();) {
+    if (clock::now() >= deadline)
+      co_return false;
+    co_await sleep_for(interval);
+  }
+  co_return true;
+}
+
 task cancellation_point() {
   co_return;
 }

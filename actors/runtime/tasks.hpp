@@ -97,6 +97,9 @@ void spawn_cleanup(const boost::asio::any_io_executor& executor, const char* nam
 task run_on(const boost::asio::any_io_executor& executor, task work);
 
 task sleep_for(clock::duration span);
+/// Polls `condition`. False if it does not hold within `limit`.
+boost::asio::awaitable<bool> wait_until(const std::function<bool()>& condition, clock::duration limit,
+                                        clock::duration interval = std::chrono::milliseconds(10));
 /// Throws if the calling task has been cancelled.
 task cancellation_point();
 [[nodiscard]] bool is_cancellation(const std::exception& error);

@@ -9,9 +9,8 @@ namespace holdfast::api {
 
 /// Waits at most a second, so that a stalled subscriber is disconnected after a few batches and delays no further ones.
 inline runtime::task wait_for_subscribers(const first_loop_services& shared) {
-  const auto deadline = runtime::clock::now() + std::chrono::seconds(1);
-  while (shared.events_congested() && runtime::clock::now() < deadline)
-    co_await runtime::sleep_for(std::chrono::milliseconds(10));
+  const auto relieved = [&shared] { return !shared.events_congested(); };
+  co_await runtime::wait_until(relieved, std::chrono::seconds(1));
 }
 
 } // namespace holdfast::api

@@ -87,7 +87,7 @@ awaitable<msg::cluster_answer> member_commands::dissolve(msg::dissolve_cluster c
       .journal("The cluster " + cluster_name + " was dissolved; " + config_.name + " is standalone.")
       .info();
   const std::function<bool()> standalone = [this] { return !known_.state->consensus_enabled; };
-  const bool followed = co_await wait_until(standalone, 10s);
+  const bool followed = co_await runtime::wait_until(standalone, 10s);
   if (!followed)
     co_return refused(outcome::unknown, "The cluster is dissolved, and ha-state.json of " + config_.name +
                                             " is updated automatically: see ha state");

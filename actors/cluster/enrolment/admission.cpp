@@ -185,7 +185,7 @@ void admission::expire() {
 
 awaitable<msg::cluster_answer> admission::check(const candidate& who, reservation& own) {
   const std::function<bool()> steady = [this] { return known_.has_members() && !known_.members().joint; };
-  co_await wait_until(steady, 1s);
+  co_await runtime::wait_until(steady, 1s);
   const auto now = co_await runner_.read(msg::consistency::linear);
   if (!now.is_active())
     co_return refused(outcome::unavailable, "The cluster cannot be read now: try again in a moment");
@@ -253,7 +253,7 @@ awaitable<msg::cluster_answer> admission::add(const candidate& who, const reserv
     co_return refused(outcome::conflict, "The cluster moved to a newer format meanwhile: start again");
   // The previous candidate may be getting its vote, and consensus takes one change at a time.
   const std::function<bool()> steady = [this] { return !known_.members().joint; };
-  co_await wait_until(steady, 2s);
+  co_await runtime::wait_until(steady, 2s);
   raft::membership_change change;
   change.kind = raft::change_kind::add_learner;
   change.id = raft::parse_node_id(who.record.raft_id).value_or(raft::node_id{});

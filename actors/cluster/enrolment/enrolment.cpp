@@ -169,7 +169,7 @@ awaitable<msg::cluster_answer> enrolment::enrol(msg::enrol_node call) {
   if (out.status != outcome::pending)
     co_return out;
   const std::function<bool()> settled = [this] { return !known_.is_enrolling(); };
-  co_await wait_until(settled, vote_limit);
+  co_await runtime::wait_until(settled, vote_limit);
   if (joins_.undone() != undone) // the settings do not show it, because a removed node keeps its former ones
     co_return refused(outcome::unavailable,
                       std::string("The cluster did not admit this node, which is ") +

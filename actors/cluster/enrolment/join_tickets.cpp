@@ -45,7 +45,7 @@ awaitable<bool> join_tickets::trust_is_settled(bool for_ticket) {
            !(for_ticket && known_.records().token.holder.empty());
   };
   co_await node_.view(msg::consistency::local);
-  co_return co_await wait_until(settled, longest_settling);
+  co_return co_await runtime::wait_until(settled, longest_settling);
 }
 
 std::vector<std::string> find_expired_tickets(const msg::object_view& view, std::uint64_t now_ms) {

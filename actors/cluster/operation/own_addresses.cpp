@@ -65,7 +65,7 @@ awaitable<msg::cluster_answer> own_addresses::renumber(msg::renumber_node call) 
     error = co_await check_reachable(linked);
   const std::function<bool()> recorded = [this] { return is_recorded(); };
   if (error.empty())
-    co_await wait_until(recorded, site ? 3s : 10s);
+    co_await runtime::wait_until(recorded, site ? 3s : 10s);
   if (error.empty() && !is_recorded())
     error = "The cluster did not record the new address of " + config_.name +
             ": check the firewall and holdfast status";

@@ -199,10 +199,10 @@ boost::asio::awaitable<std::vector<actor_report>> inspect_actors(std::vector<run
   using namespace std::chrono_literals;
   auto asked = cards;
   std::erase_if(asked, [](const runtime::card_ptr& card) { return !card->request_state(); });
-  const auto deadline = runtime::clock::now() + 100ms;
-  while (std::ranges::any_of(asked, &runtime::actor_card::state_requested) &&
-         runtime::clock::now() < deadline)
-    co_await runtime::sleep_for(2ms);
+  const auto described = [&asked] {
+    return std::ranges::none_of(asked, &runtime::actor_card::state_requested);
+  };
+  co_await runtime::wait_until(described, 100ms, 2ms);
   std::vector<actor_report> out;
   out.reserve(cards.size());
   const auto loops_deadline = runtime::clock::now() + 200ms;
@@ -217,9 +217,7 @@ boost::asio::awaitable<std::vector<actor_report>> inspect_actors(std::vector<run
     const auto is_ready = [&report] { return report.wait_for(0s) == std::future_status::ready; };
     boost::asio::post(
         *loop, [card, members, taken] { taken->set_value(actor_inspector(*card, members).take(true)); });
-    while (!is_ready() && runtime::clock::now() < loops_deadline)
-      co_await runtime::sleep_for(1ms);
-    const bool complete = is_ready();
+    const bool complete = co_await runtime::wait_until(is_ready, loops_deadline - runtime::clock::now(), 1ms);
     out.push_back(complete ? report.get() : actor_inspector(*card, members).take(false));
     if (!complete)
       out.back().state.push_back({"tasks", "unknown, because its thread is busy"});
