@@ -11,7 +11,7 @@ void consensus_impl::begin_transfer(std::uint64_t context, raft::node_id target,
   ++vacating_;
   auto asked = request(config_.clients, 2 * msg::vacate_limit, msg::vacate_atom::value);
   const auto proceed = [this, context, target, limit, id = asked.id()] {
-    clock().cancel_request_timeout(this, id);
+    cancel_timeout(id);
     --vacating_;
     release_and_transfer(context, target, limit);
   };
@@ -37,9 +37,8 @@ void consensus_impl::release_and_transfer(std::uint64_t context, raft::node_id t
 void consensus_impl::release_address(const std::function<void(bool released)>& then, bool late) {
   static constexpr auto release_limit = std::chrono::milliseconds(300);
   auto asked = request(config_.vip, release_limit, msg::release_atom::value, false);
-  // CAF never takes a request's timeout back, and it keeps the requester alive until then, also past the end.
   const auto answered = [this, then, id = asked.id()](bool released) {
-    clock().cancel_request_timeout(this, id);
+    cancel_timeout(id);
     then(released);
   };
   asked.then(answered, [this, answered, then, late](const caf::error& why) {

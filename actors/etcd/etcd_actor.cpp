@@ -23,7 +23,7 @@ public:
   behavior_type make_behavior() override {
     const auto parent = std::exchange(parent_, nullptr);
     if (parent) {
-      self_ = ctrl();
+      self_ = caf::actor_cast<caf::actor>(this);
       link_to(parent);
     }
     // A failure ends the actor, so that the supervisor starts one with a new state.
@@ -48,15 +48,15 @@ protected:
   void abandon() override {
     loop_.actor.detach(server_);
     server_.reset();
-    self_.reset();
+    self_ = nullptr;
   }
 
 private:
   std::shared_ptr<etcd::loop_set> loops_;
   etcd::io_loop& loop_;
   etcd::etcd_parts parts_;
-  caf::actor parent_;          ///< until it has started
-  caf::strong_actor_ptr self_; ///< keeps a child alive, because links and the change feed do not
+  caf::actor parent_; ///< until it has started
+  caf::actor self_;   ///< keeps a child alive, because links and the change feed do not
   std::shared_ptr<etcd::server> server_;
 };
 

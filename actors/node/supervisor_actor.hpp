@@ -76,11 +76,11 @@ class supervisor_impl final : public runtime::counting_actor<supervisor_self::ba
 public:
   supervisor_impl(caf::actor_config& cfg, runtime::card_ptr card, supervisor_config config);
   behavior_type make_behavior() override;
-  caf::invoke_message_result consume(caf::mailbox_element& element) override;
 
 protected:
   void describe_state(runtime::actor_state& out) const override;
   void abandon() override;
+  bool ends_suspension(const runtime::message_content& content) override;
 
 private:
   struct group_state {

@@ -219,7 +219,7 @@ void supervisor_impl::consider_daemon_restart(const std::string& member, const m
   asking_for_turn_ = true;
   auto asked = request(config_.consensus, restart_turn_limit, msg::status_atom::value);
   const auto proceed = [this, member, status, order, id = asked.id()](const char* refusal) {
-    clock().cancel_request_timeout(this, id);
+    cancel_timeout(id);
     if (refusal == nullptr)
       return request_restart_turn(member, order, status);
     asking_for_turn_ = false;
@@ -256,7 +256,7 @@ void supervisor_impl::request_restart_turn(const std::string& member, const msg:
   auto asked = request(config_.cluster, restart_turn_limit, msg::call_atom::value,
                        std::make_shared<const msg::cluster_call>(call));
   const auto conclude = [this, member, status, order, id = asked.id()](bool granted) {
-    clock().cancel_request_timeout(this, id);
+    cancel_timeout(id);
     asking_for_turn_ = false;
     if (!granted)
       return repair_actor(member, order.run, status, "the cluster cannot spare it now");

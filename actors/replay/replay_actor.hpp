@@ -185,7 +185,7 @@ private:
 
   std::vector<read_promise> next_round_;
   std::map<std::uint64_t, std::vector<read_promise>> rounds_; ///< that are out, by context
-  caf::actor_clock::time_point last_round_;                   ///< when it began
+  std::chrono::steady_clock::time_point last_round_;          ///< when it began
   bool round_timer_ = false;                                  ///< a next_round_atom is on its way
   std::deque<waiting_read> confirmed_;
 
@@ -196,7 +196,7 @@ private:
   struct delayed_write {
     msg::transaction_ptr transaction;
     write_promise promise;
-    caf::actor_clock::time_point until;
+    std::chrono::steady_clock::time_point until;
   };
   std::deque<charge> charges_;        ///< of the writes in `proposed_` and `committed_`, oldest first
   charge in_flight_;                  ///< their sum

@@ -29,6 +29,9 @@ using caught_up_atom = caf::atom_constant<caf::atom("caught_up")>;
 /// Asks the actor to publish its state.
 using describe_atom = caf::atom_constant<caf::atom("describe")>;
 
+/// The elements of a message that waits in a mailbox.
+using message_content = caf::type_erased_tuple;
+
 /// The name of an actor, or of the one that a relay or door stands for. Null for none.
 [[nodiscard]] inline label label_of(const caf::strong_actor_ptr& actor) {
   return actor ? static_cast<const caf::monitorable_actor*>(actor->get())->name() : nullptr;
@@ -43,6 +46,13 @@ using describe_atom = caf::atom_constant<caf::atom("describe")>;
   } catch (...) {
     return "an exception without a text";
   }
+}
+
+/// Lets a suspended actor go on. Any thread.
+template <class Handle>
+void resume_actor(actor_card& card, const Handle& actor) {
+  card.suspend(false);
+  caf::anon_send(caf::actor_cast<caf::actor>(actor), wake_atom::value);
 }
 
 template <class Base>
@@ -87,6 +97,8 @@ public:
   }
 
   caf::invoke_message_result consume(caf::mailbox_element& element) override {
+    if (card_->suspended() && ends_suspension(element.content()))
+      resume_actor(*card_, this);
     const auto word = word_of(element);
     if (word == static_cast<std::uint64_t>(wake_atom::get_value())) {
       holds_messages_ = false;
@@ -137,7 +149,13 @@ protected:
   /// Runs between messages, about once a second, so its cost must not grow with the stored data.
   virtual void describe_state(actor_state&) const {}
 
+  /// Asked for each message during a suspension, for an actor that nobody else can resume.
+  virtual bool ends_suspension(const message_content&) { return false; }
+
   [[nodiscard]] const card_ptr& card() const { return card_; }
+  [[nodiscard]] bool has_waiting_messages() { return !this->mailbox().empty(); }
+  /// For a request that has been answered. CAF keeps the requester alive until the timeout, even after it has exited.
+  void cancel_timeout(caf::message_id request) { this->clock().cancel_request_timeout(this, request); }
 
   /// The atom that a message begins with; 0 for one without, as an answer is.
   static std::uint64_t word_of(const caf::mailbox_element& element) {
@@ -178,12 +196,5 @@ private:
   bool holds_messages_ = false; ///< from the first message of a suspension until wake_atom
   std::atomic<bool> over_ = false; ///< the actor has ended; senders read it on any thread
 };
-
-/// Lets a suspended actor go on. Any thread.
-template <class Handle>
-void resume_actor(actor_card& card, const Handle& actor) {
-  card.suspend(false);
-  caf::anon_send(caf::actor_cast<caf::actor>(actor), wake_atom::value);
-}
 
 } // namespace holdfast::runtime

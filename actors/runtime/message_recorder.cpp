@@ -3,7 +3,7 @@
 #include "actors/runtime/inspection/message_trace.hpp"
 #include "actors/runtime/recording.hpp"
 
-#include <caf/atom.hpp>
+#include <caf/detail/atom_val.hpp>
 
 #include <algorithm>
 #include <chrono>
@@ -19,8 +19,22 @@ constexpr std::int64_t quiet_after_ns = 2'000'000;
 
 } // namespace
 
+// An atom is the marker 0xF followed by six bits per character.
+std::string_view word_text(std::uint64_t word, std::array<char, 10>& buffer) {
+  std::size_t size = 0;
+  bool after_marker = false;
+  for (int shift = 60; shift >= 0; shift -= 6) {
+    const auto code = (word >> shift) & 0x3FU;
+    if (after_marker)
+      buffer[size++] = caf::detail::decoding_table[code];
+    after_marker = after_marker || code == 0xF;
+  }
+  return word == 0 ? "answer" : std::string_view(buffer.data(), size);
+}
+
 std::string word_text(std::uint64_t word) {
-  return word == 0 ? "answer" : caf::to_string(static_cast<caf::atom_value>(word));
+  std::array<char, 10> buffer{};
+  return std::string(word_text(word, buffer));
 }
 
 void message_recorder::arrived(const void* message) {

@@ -35,6 +35,8 @@ class message_trace;
 
 /// The text of an atom; "answer" for a message without one.
 [[nodiscard]] std::string word_text(std::uint64_t word);
+/// The same without an allocation, for signal handlers. The result may point into `buffer`.
+[[nodiscard]] std::string_view word_text(std::uint64_t word, std::array<char, 10>& buffer);
 
 class message_recorder {
 public:

@@ -20,11 +20,18 @@ TOP_LEVEL = {"actors", "messages", "net", "tests", "tools", "subprojects", "docs
 API_FOLDERS = [["http"], ["access", "web"], ["forward"], ["objects"], ["files"], ["events"], ["system"],
                ["console", "etcd", "fast", "keys", "rebar"]]
 GENERIC_API = r"actors/api/(?!rebar/)|actors/serving/|subprojects/objects/(?!tests/)"
+# What other components may use of CAF. Its later releases changed the rest.
+CAF_INTERFACE = ("actor actor_addr actor_cast actor_config actor_id actor_system anon_send anon_send_exit atom atom_constant detached "
+                 "down_msg error event_based_actor exit_msg exit_reason hidden infinite make_error monitored reacts_to replies_to sec "
+                 "send_as tick_atom typed_actor typed_response_promise").split()
+CAF_INTERNALS = (rf"\bcaf::(?!({'|'.join(CAF_INTERFACE)})\b)|<caf/(?!(all|send)\.hpp)"
+                 r"|\b(ctrl|mailbox|current_mailbox_element|cancel_request_timeout)\(")
 # Files, what their code must not contain, and the rule.
 FORBIDDEN = [
     (r"messages/.*\.cpp", r"\S", "messages/ holds only headers"),
     (r"messages/", r"std::(mutex|atomic)|rapidjson|\bunsigned status|std::string (json|body|verb)\b", "payloads are typed and immutable"),
     (r"actors/(?!runtime/)|tools/holdfastd/", r"actor_cast<(?!caf::)", "a cast bypasses the check of the interface"),
+    (r"(actors/(?!runtime/)|messages/|net/|tools/)", CAF_INTERNALS, "only actors/runtime may use CAF's internals"),
     (r"actors/(?!runtime/)", r"\bco_spawn\b", "start coroutines with runtime::spawn"),
     (r"actors/(api|boot|etcd|serving|cluster|transfer|standby|rotation|health)/", r"steady_timer|chrono::steady_clock::now", "use the runtime's clock"),
     (GENERIC_API, r'["/]rebar/|kind_fields|"(machines|jobs|bootenvs|stages|workflows|tasks|templates|profiles|subnets|reservations'
@@ -155,6 +162,9 @@ def self_test():
         "actors/api/routes.cpp": '#include "actors/api/rebar/x.hpp"',
         "actors/api/access/a.cpp": 'view.get("machines", key);',
         "actors/cluster/cast.cpp": "caf::actor_cast<msg::vip_actor>(x);",
+        "actors/node/consume.hpp": "void consume(caf::mailbox_element& element) override;",
+        "actors/vip/timeout.cpp": "clock().cancel_request_timeout(this, id);",
+        "tools/holdfastd/atoms.cpp": "#include <caf/detail/atom_val.hpp>",
         "actors/cluster/spawn.cpp": "asio::co_spawn(x);",
         "actors/cluster/timer.cpp": "asio::steady_timer x;",
         "tools/holdfast/spawn.cpp": "::posix_spawn(x);",

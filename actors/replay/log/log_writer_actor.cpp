@@ -253,7 +253,7 @@ std::string log_writer_impl::perform_waiting() {
   longest_sync_us_ = std::max(longest_sync_us_, static_cast<std::uint64_t>(took));
   tell_synced(std::move(written));
   {
-    const runtime::lane::visit visit(config_.core, mailbox().empty());
+    const runtime::lane::visit visit(config_.core, !has_waiting_messages());
     send(consensus_, msg::persisted_atom::value, performed);
   }
   if (has_entries) {

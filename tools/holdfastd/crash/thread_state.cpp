@@ -4,7 +4,6 @@
 #include "actors/runtime/message_recorder.hpp"
 #include "actors/runtime/running_actor.hpp"
 
-#include <caf/detail/atom_val.hpp>
 #include <sys/prctl.h>
 #include <unistd.h>
 #include <unwind.h>
@@ -14,20 +13,6 @@
 namespace holdfast::daemon {
 
 namespace {
-
-/// As runtime::word_text, which allocates. An atom is the marker 0xF followed by six bits per character.
-template <std::size_t Capacity>
-void add_message_type(text_buffer<Capacity>& into, std::uint64_t atom) {
-  if (atom == 0)
-    into.add("answer");
-  bool after_marker = false;
-  for (int shift = 60; shift >= 0; shift -= 6) {
-    const auto code = (atom >> shift) & 0x3FU;
-    if (after_marker)
-      into.word({&caf::detail::decoding_table[code], 1});
-    after_marker = after_marker || code == 0xF;
-  }
-}
 
 std::uintptr_t program_counter(const ucontext_t& context) {
 #ifdef __x86_64__
@@ -75,15 +60,16 @@ void capture_identity(thread_state& into) {
     return;
   into.actor.word(card->name());
   const auto& recorder = card->recorder();
+  std::array<char, 10> type{};
   if (const auto current = recorder.now(); current.number != 0) {
-    add_message_type(into.message, current.word);
+    into.message.word(runtime::word_text(current.word, type));
     const auto now_ns = std::chrono::steady_clock::now().time_since_epoch().count();
     into.running_ms = static_cast<std::uint64_t>(now_ns - current.began_ns) / 1'000'000;
   }
   const auto newest = recorder.count();
   const auto count = std::min<std::uint64_t>(newest, runtime::message_recorder::kept);
   for (auto number = newest - count + 1; number <= newest; ++number) {
-    add_message_type(into.earlier, recorder.read(number).word);
+    into.earlier.word(runtime::word_text(recorder.read(number).word, type));
     into.earlier.add(number < newest ? "," : "");
   }
 }
