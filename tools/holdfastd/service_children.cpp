@@ -5,20 +5,9 @@
 #include "tools/holdfastd/consensus_limits.hpp"
 #include "tools/holdfastd/start/node_facts.hpp"
 
-#include <algorithm>
 #include <utility>
 
 namespace holdfast::daemon {
-
-namespace {
-
-boost::asio::awaitable<std::string> keep_trust(runtime::asker& ask, msg::cluster_actor cluster,
-                                               msg::pair_trust trust) {
-  const auto asked = co_await ask.ask(cluster, std::chrono::seconds(30), msg::trust_atom::value, trust);
-  co_return asked.value.value_or("the cluster actor does not respond: " + asked.error);
-}
-
-} // namespace
 
 node::child_group service::links_child() {
   node::child_group child;
@@ -179,65 +168,6 @@ node::child_group service::standby_child() {
   };
   child.stopped = [this] { standby_.aim(nullptr); };
   return child;
-}
-
-std::shared_ptr<node::health_monitor> service::make_health_monitor() {
-  node::monitor_config config;
-  config.source = {.ask = &host_.ask(),
-                   .directory = directory_,
-                   .consensus = group_.consensus(),
-                   .log_writer = group_.log_writer(),
-                   .links = links_.handle(),
-                   .vip = vip_.handle(),
-                   .files = files_.handle(),
-                   .ha_state = ha_state_,
-                   .cluster = cluster_snapshot_,
-                   .routing = routing_,
-                   .place = place_,
-                   .verdict = verdict_,
-                   .installed = [this] { return installed_.look(); },
-                   .limits = consensus_limits(settings_),
-                   .supervised = settings_.supervised,
-                   .tracker = tracker_};
-  config.entries = journal_;
-  config.supervision = supervision_;
-  config.standby = standby_.handle();
-  config.api = api_.handle();
-  config.named = [this](std::vector<msg::actor_row> rows) { return named(std::move(rows)); };
-  config.watchers = api_.handle();
-  return std::make_shared<node::health_monitor>(std::move(config));
-}
-
-node::child_group service::health_child(const std::shared_ptr<node::health_monitor>& monitor) {
-  node::child_group child;
-  child.name = "health";
-  child.members = {"health"};
-  child.start = [this, monitor] {
-    const auto made = node::start_health(host_.system(), directory_->open("health", "node"),
-                                         loop_.context().get_executor(), monitor, instances_);
-    return std::vector<caf::actor>{caf::actor_cast<caf::actor>(made)};
-  };
-  return child;
-}
-
-/// A name that two members have would make their actors one.
-std::vector<msg::actor_row> service::named(std::vector<msg::actor_row> rows) const {
-  const auto view = routing_->get();
-  for (const auto& member : view ? view->known : std::vector<msg::routed_member>{}) {
-    const auto row = std::ranges::find(rows, "peer:" + member.raft_id, &msg::actor_row::name);
-    if (row != rows.end() && std::ranges::count(view->known, member.name, &msg::routed_member::name) == 1)
-      row->name = "peer:" + member.name;
-  }
-  return rows;
-}
-
-standby::keep_trust_call service::keeps_trust() {
-  return
-      [this](msg::pair_trust trust) { return keep_trust(host_.ask(), cluster_.handle(), std::move(trust)); };
-}
-
-void service::tell_cluster(msg::neighbor_event event) const {
-  caf::anon_send(cluster_.handle(), msg::neighbor_atom::value, event);
 }
 
 } // namespace holdfast::daemon

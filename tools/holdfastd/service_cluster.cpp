@@ -9,6 +9,16 @@
 
 namespace holdfast::daemon {
 
+namespace {
+
+boost::asio::awaitable<std::string> keep_trust(runtime::asker& ask, msg::cluster_actor cluster,
+                                               msg::pair_trust trust) {
+  const auto asked = co_await ask.ask(cluster, std::chrono::seconds(30), msg::trust_atom::value, trust);
+  co_return asked.value.value_or("the cluster actor does not respond: " + asked.error);
+}
+
+} // namespace
+
 cluster::cluster_config service::make_cluster_config() {
   cluster::cluster_config config;
   config.executor = loop_.context().get_executor();
@@ -94,6 +104,15 @@ std::string service::listen_for(const msg::ha_state& state) {
     return error.what() + std::string(": free the port, or choose another address");
   }
   return {};
+}
+
+standby::keep_trust_call service::keeps_trust() {
+  return
+      [this](msg::pair_trust trust) { return keep_trust(host_.ask(), cluster_.handle(), std::move(trust)); };
+}
+
+void service::tell_cluster(msg::neighbor_event event) const {
+  caf::anon_send(cluster_.handle(), msg::neighbor_atom::value, event);
 }
 
 } // namespace holdfast::daemon
