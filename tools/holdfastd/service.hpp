@@ -16,6 +16,7 @@
 #include "actors/transfer/transfer_actor.hpp"
 #include "actors/vip/vip_actor.hpp"
 #include "consensus_group.hpp"
+#include "messages/boot.hpp"
 #include "messages/etcd.hpp"
 #include "net/event_loop.hpp"
 #include "prepare.hpp"
@@ -49,26 +50,46 @@ public:
   [[nodiscard]] msg::exit_code serve();
 
 private:
-  [[nodiscard]] node::child_group api_child();
-  [[nodiscard]] node::child_group boot_child();
+  using crash_times = std::vector<std::chrono::steady_clock::time_point>;
+  struct child_row {
+    std::string name;
+    bool follows_changes = false;                   ///< it is subscribed to the change feed
+    std::optional<msg::neighbor_event> announces{}; ///< sent to `cluster` after each start
+    bool own_thread = false;
+  };
+  /// The supervised groups, in the order of their start.
+  [[nodiscard]] std::vector<node::child_group> children(const std::shared_ptr<node::health_monitor>& monitor,
+                                                        const crash_times& crashes);
+  /// The group of one actor, which `start` spawns with copies of `with`. `relay` follows its restarts, and may be null.
+  template <class Handle, class... With>
+  [[nodiscard]] node::child_group
+  child(const child_row& row, std::type_identity_t<runtime::relay<Handle>>* relay,
+        Handle (service::*start)(const runtime::card_ptr&, const With&...), With... with);
+  /// An actor's configuration, with the handles of the other actors that it has fields for.
+  template <class Config>
+  [[nodiscard]] Config connected_config();
+  api::api_handle start_api(const runtime::card_ptr& card);
+  msg::boot_actor start_boot(const runtime::card_ptr& card);
+  caf::actor start_checkup(const runtime::card_ptr& card, const crash_times& crashes);
+  msg::cluster_actor start_cluster(const runtime::card_ptr& card, const cluster::cluster_config& common);
+  msg::etcd_actor start_etcd(const runtime::card_ptr& card);
+  msg::health_actor start_health(const runtime::card_ptr& card,
+                                 const std::shared_ptr<node::health_monitor>& monitor);
+  peer::links_self start_links(const runtime::card_ptr& card);
+  msg::rotation_actor start_rotation(const runtime::card_ptr& card);
+  msg::standby_actor start_standby(const runtime::card_ptr& card);
+  msg::following_files_actor start_transfer(const runtime::card_ptr& card);
+  msg::vip_actor start_vip(const runtime::card_ptr& card);
+
   /// Throws std::runtime_error when it cannot listen.
   void listen_for_boot(const net::http_limits& limits);
-  [[nodiscard]] node::child_group etcd_child();
   /// Throws std::runtime_error when it cannot listen or read --etcd-client-ca.
   void listen_for_etcd(const net::http_limits& limits);
-  [[nodiscard]] node::child_group links_child();
-  [[nodiscard]] node::child_group cluster_child();
-  [[nodiscard]] node::child_group vip_child();
-  [[nodiscard]] node::child_group rotation_child();
-  [[nodiscard]] node::child_group transfer_child();
-  [[nodiscard]] node::child_group standby_child();
-  [[nodiscard]] node::child_group health_child(const std::shared_ptr<node::health_monitor>& monitor);
   [[nodiscard]] std::shared_ptr<node::health_monitor> make_health_monitor();
   /// `peer:` actors get the name of their member.
   [[nodiscard]] std::vector<msg::actor_row> named(std::vector<msg::actor_row> rows) const;
   // What the rules of the active role are told (service_health.cpp).
-  void supervise_health(node::supervisor_config& config);
-  [[nodiscard]] node::child_group checkup_child(std::vector<std::chrono::steady_clock::time_point> crashes);
+  void supervise_health(node::supervisor_config& config, const crash_times& crashes);
   void configure_repairs(node::supervisor_config& config);
 
   /// Empty unless this node holds the virtual IP as a local address.
@@ -211,5 +232,32 @@ private:
   std::string listen_ip_;             ///< of the API; empty: every address
   std::set<std::string> metrics_ips_; ///< where metrics are served
 };
+
+// Each field keeps its own narrow interface type, which one shared struct of handles would widen.
+template <class Config>
+Config service::connected_config() {
+  Config config;
+  if constexpr (requires { config.ask; })
+    config.ask = &host_.ask();
+  if constexpr (requires { config.node; })
+    config.node = root_;
+  if constexpr (requires { config.replay; })
+    config.replay = group_.replay();
+  if constexpr (requires { config.consensus; })
+    config.consensus = group_.consensus();
+  if constexpr (requires { config.log_writer; })
+    config.log_writer = group_.log_writer();
+  if constexpr (requires { config.links; })
+    config.links = links_.handle();
+  if constexpr (requires { config.vip; })
+    config.vip = vip_.handle();
+  if constexpr (requires { config.files; })
+    config.files = files_.handle();
+  if constexpr (requires { config.cluster; })
+    config.cluster = cluster_.handle();
+  if constexpr (requires { config.watchers; })
+    config.watchers = api_.handle();
+  return config;
+}
 
 } // namespace holdfast::daemon

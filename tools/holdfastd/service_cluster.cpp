@@ -20,18 +20,10 @@ boost::asio::awaitable<std::string> keep_trust(runtime::asker& ask, msg::cluster
 } // namespace
 
 cluster::cluster_config service::make_cluster_config() {
-  cluster::cluster_config config;
+  auto config = connected_config<cluster::cluster_config>();
   config.executor = loop_.context().get_executor();
-  config.ask = &host_.ask();
-  config.replay = group_.replay();
   config.group = group_.snapshot();
   config.snapshot = cluster_snapshot_;
-  config.consensus = group_.consensus();
-  config.links = links_.handle();
-  config.log_writer = group_.log_writer();
-  config.vip = vip_.handle();
-  config.files = files_.handle();
-  config.watchers = api_.handle();
   config.root_rotation = settings_.root_rotation;
   config.end_daemon = [this] {
     if (std::exchange(ending_, true))
@@ -90,6 +82,16 @@ cluster::cluster_config service::make_cluster_config() {
   config.user_data = api::kinds_with_user_data;
   config.life_cycle_memory = life_memory_;
   return config;
+}
+
+msg::cluster_actor service::start_cluster(const runtime::card_ptr& card,
+                                          const cluster::cluster_config& common) {
+  if (ending_)
+    throw std::runtime_error("the daemon is stopping");
+  auto config = common;
+  config.node = root_; // `common` is older than the supervisor
+  config.life = instances_;
+  return cluster::start_cluster(host_.system(), card, std::move(config), links_.handle());
 }
 
 std::string service::listen_for(const msg::ha_state& state) {

@@ -5,7 +5,6 @@
 #include "store/virtual_ip.hpp"
 #include "tools/holdfastd/consensus_limits.hpp"
 #include "tools/holdfastd/fatal_exit.hpp"
-#include "tools/holdfastd/own_ends.hpp"
 #include "tools/holdfastd/start/node_facts.hpp"
 #include "tools/holdfastd/start/stored_addresses.hpp"
 #include "util/ip_text.hpp"
@@ -17,10 +16,8 @@
 
 namespace holdfast::daemon {
 
-void service::supervise_health(node::supervisor_config& config) {
+void service::supervise_health(node::supervisor_config& config, const crash_times& crashes) {
   group_.set_digest_links(links_.handle());
-  const auto crashes = count_own_ends(with_.layout.raft);
-  config.groups.push_back(checkup_child(crashes));
   if (!crashes.empty())
     config.restarted_for_fault_until = std::ranges::max(crashes);
   config.pulse = [consensus = group_.consensus()](const msg::actor_health& actors) {
@@ -62,33 +59,26 @@ void service::configure_repairs(node::supervisor_config& config) {
   };
 }
 
-node::child_group service::checkup_child(std::vector<std::chrono::steady_clock::time_point> crashes) {
-  node::child_group child;
-  child.name = "checkup";
-  child.members = {"checkup"};
-  child.own_threads = {"checkup"};
-  child.start = [this, crashes = std::move(crashes)] {
-    checkup::checkup_config config;
-    config.on_services = [serves = serves_dhcp_](const std::vector<msg::service_status>& all) {
-      *serves = std::ranges::any_of(all, [](const auto& one) { return one.name == "dhcp" && one.state != "stopped"; });
-    };
-    config.check_backups = [root = with_.layout.root, system = settings_.services_root, known = cluster_snapshot_] {
-      const auto timer = cluster::check_backup_timer(root, system, known->get()->health.backup_age_s,
-                                                     static_cast<std::uint64_t>(msg::wall_ms() / 1000));
-      msg::log_line("backup_timer_failed").track(timer.failed);
-      msg::log_line("backup_timer_overdue").track(timer.overdue);
-    };
-    config.consensus = group_.consensus();
-    config.syncs = group_.syncs();
-    config.log_directory = with_.layout.wal;
-    config.current_api_ip = [this] { return addresses_for(settings_, *ha_state_->get()).advertised; };
-    config.program = settings_.health_check;
-    config.services_root = settings_.services_root;
-    config.crashes_count_until = crashes;
-    return std::vector<caf::actor>{
-        checkup::start_checkup(host_.system(), directory_->open("checkup", "node"), std::move(config))};
+caf::actor service::start_checkup(const runtime::card_ptr& card, const crash_times& crashes) {
+  auto config = connected_config<checkup::checkup_config>();
+  config.on_services = [serves = serves_dhcp_](const std::vector<msg::service_status>& all) {
+    *serves = std::ranges::any_of(
+        all, [](const auto& one) { return one.name == "dhcp" && one.state != "stopped"; });
   };
-  return child;
+  config.check_backups = [root = with_.layout.root, system = settings_.services_root,
+                          known = cluster_snapshot_] {
+    const auto timer = cluster::check_backup_timer(root, system, known->get()->health.backup_age_s,
+                                                   static_cast<std::uint64_t>(msg::wall_ms() / 1000));
+    msg::log_line("backup_timer_failed").track(timer.failed);
+    msg::log_line("backup_timer_overdue").track(timer.overdue);
+  };
+  config.syncs = group_.syncs();
+  config.log_directory = with_.layout.wal;
+  config.current_api_ip = [this] { return addresses_for(settings_, *ha_state_->get()).advertised; };
+  config.program = settings_.health_check;
+  config.services_root = settings_.services_root;
+  config.crashes_count_until = crashes;
+  return checkup::start_checkup(host_.system(), card, std::move(config));
 }
 
 std::shared_ptr<node::health_monitor> service::make_health_monitor() {
@@ -118,16 +108,9 @@ std::shared_ptr<node::health_monitor> service::make_health_monitor() {
   return std::make_shared<node::health_monitor>(std::move(config));
 }
 
-node::child_group service::health_child(const std::shared_ptr<node::health_monitor>& monitor) {
-  node::child_group child;
-  child.name = "health";
-  child.members = {"health"};
-  child.start = [this, monitor] {
-    const auto made = node::start_health(host_.system(), directory_->open("health", "node"),
-                                         loop_.context().get_executor(), monitor, instances_);
-    return std::vector<caf::actor>{caf::actor_cast<caf::actor>(made)};
-  };
-  return child;
+msg::health_actor service::start_health(const runtime::card_ptr& card,
+                                        const std::shared_ptr<node::health_monitor>& monitor) {
+  return node::start_health(host_.system(), card, loop_.context().get_executor(), monitor, instances_);
 }
 
 /// A name that two members have would make their actors one.

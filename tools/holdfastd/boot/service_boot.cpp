@@ -26,23 +26,14 @@ void service::listen_for_boot(const net::http_limits& limits) {
     listener_->add_folder(folder, boot_listener_->api_port_handler());
 }
 
-node::child_group service::boot_child() {
-  node::child_group child;
-  child.name = "boot";
-  child.members = {"boot"};
-  child.start = [this] {
-    api::boot_parts parts{.store = store_for(loop_.context()),
-                          .files = std::make_shared<api::actor_file_client>(host_.ask(), files_.handle()),
-                          .node = serving_,
-                          .now = [] { return msg::log_time{msg::wall_ms()}; },
-                          .life = instances_,
-                          .agent = agent::static_image()};
-    const auto made =
-        api::start_boot(host_.system(), directory_->open("boot", "node"), *boot_listener_, std::move(parts));
-    feed_->subscribe(made.address());
-    return std::vector<caf::actor>{caf::actor_cast<caf::actor>(made)};
-  };
-  return child;
+msg::boot_actor service::start_boot(const runtime::card_ptr& card) {
+  api::boot_parts parts{.store = store_for(loop_.context()),
+                        .files = std::make_shared<api::actor_file_client>(host_.ask(), files_.handle()),
+                        .node = serving_,
+                        .now = [] { return msg::log_time{msg::wall_ms()}; },
+                        .life = instances_,
+                        .agent = agent::static_image()};
+  return api::start_boot(host_.system(), card, *boot_listener_, std::move(parts));
 }
 
 } // namespace holdfast::daemon

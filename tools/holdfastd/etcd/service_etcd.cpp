@@ -54,30 +54,23 @@ void service::listen_for_etcd(const net::http_limits& limits) {
            settings_.etcd_local_port, settings_.etcd_local_ip});
 }
 
-node::child_group service::etcd_child() {
-  node::child_group child;
-  child.name = "etcd";
-  child.members = {"etcd"};
-  child.start = [this] {
-    const auto made = etcd_listener_->start_actors([this](boost::asio::io_context& loop) {
-      return etcd::etcd_parts{.store = store_for(loop),
-                              .node = serving_,
-                              .ask = host_.ask(),
-                              .logins = api_.handle(),
-                              .name = node_name(settings_, with_.host),
-                              .port = settings_.etcd_port,
-                              .quota = settings_.etcd_quota,
-                              .history = settings_.etcd_history,
-                              .life = instances_,
-                              .tracker = tracker_};
-    });
-    for (const auto& one : made)
-      feed_->subscribe(one.address());
-    etcd_.aim(made.front());
-    return std::vector<caf::actor>{caf::actor_cast<caf::actor>(made.front())};
-  };
-  child.stopped = [this] { etcd_.aim(nullptr); };
-  return child;
+/// The listener opens a card for the actor of each loop.
+msg::etcd_actor service::start_etcd(const runtime::card_ptr& /*card*/) {
+  const auto made = etcd_listener_->start_actors([this](boost::asio::io_context& loop) {
+    return etcd::etcd_parts{.store = store_for(loop),
+                            .node = serving_,
+                            .ask = host_.ask(),
+                            .logins = api_.handle(),
+                            .name = node_name(settings_, with_.host),
+                            .port = settings_.etcd_port,
+                            .quota = settings_.etcd_quota,
+                            .history = settings_.etcd_history,
+                            .life = instances_,
+                            .tracker = tracker_};
+  });
+  for (const auto& one : made)
+    feed_->subscribe(one.address());
+  return made.front();
 }
 
 } // namespace holdfast::daemon
