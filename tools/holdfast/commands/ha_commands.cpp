@@ -109,14 +109,6 @@ void verify_members(context& c) {
 
 } // namespace
 
-long long duration_ms(const std::string& word) {
-  const auto span = util::parse_duration(word, std::chrono::seconds(1));
-  if (!span)
-    throw failure{"'" + word +
-                  "' is not a duration: expected a number and ns, us, ms, s, m, h, d, w, mo or y"};
-  return std::chrono::duration_cast<std::chrono::milliseconds>(*span).count();
-}
-
 void add_ha_commands(CLI::App& ha, context& c) {
   add_reads(ha, c);
   add_fail_over_safe(ha, c);

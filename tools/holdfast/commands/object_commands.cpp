@@ -40,59 +40,6 @@ std::string with_article(const std::string& noun) {
   return (vowel ? "an " : "a ") + noun;
 }
 
-/// -X: a returned object that has Errors ends the command with 1, after the object was shown.
-void refuse_errors(const value& v) {
-  if (v.IsArray()) {
-    for (const auto& item : v.GetArray())
-      refuse_errors(item);
-  }
-  if (!v.IsObject())
-    return;
-  const auto errors = v.FindMember("Errors");
-  if (errors != v.MemberEnd() && errors->value.IsArray() && !errors->value.Empty())
-    throw failure{"the object has errors: " + to_compact(errors->value)};
-}
-
-} // namespace
-
-void context::print(const value& v) {
-  result_stream() << (config.output.format == "summary"
-                          ? render_summary(v, summary_columns(command), config.output, names_for_summary(*this))
-                          : render(v, config.output));
-  if (config.object_errors_fatal)
-    refuse_errors(v);
-}
-
-warning_sink context::warnings() const {
-  return [tell = config.person.tell](const std::string& text) { tell("warning: " + printable(text)); };
-}
-
-document context::read_object(std::string_view kind, const std::string& argument) const {
-  return parse_object_input(kind, read_input(argument, config.types), warnings());
-}
-
-std::string join(std::string_view a, std::string_view b) {
-  std::string out{a};
-  while (!b.empty() && b.front() == '/')
-    b.remove_prefix(1);
-  if (out.empty() || out.back() != '/')
-    out += '/';
-  return out.append(b);
-}
-
-query filters(const std::vector<std::string>& words) {
-  query out;
-  for (const auto& word : words) {
-    const auto equals = word.find('=');
-    if (equals == std::string::npos || equals == 0)
-      throw failure{"a filter has the form Field=value, not '" + word + "'"};
-    out.emplace_back(word.substr(0, equals), word.substr(equals + 1));
-  }
-  return out;
-}
-
-namespace {
-
 /// Values that CLI11 fills before the callback runs. They are shared so that they outlive this function.
 struct words {
   std::string id;

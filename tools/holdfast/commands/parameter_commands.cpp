@@ -187,18 +187,6 @@ void add_field_verb(CLI::App& group, const char* verb_name, const char* field, c
 
 } // namespace
 
-input_text context::input_with_params(const std::string& argument) {
-  auto input = read_input(argument, config.types);
-  input.shows_param = [this](const std::string& param) {
-    request look;
-    look.path = join("params", param);
-    const auto response = server().call_any(std::move(look));
-    return response.status == http_status::not_found ||
-           (response.status == http_status::ok && !json::flag_at(parse_json(response.body, "the response"), "Secure"));
-  };
-  return input;
-}
-
 void add_parameter_commands(CLI::App& group, const object_kind& kind, context& c) {
   const std::string prefix = kind.prefix;
   add_params_verb(group, prefix, c);
