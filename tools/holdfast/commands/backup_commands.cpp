@@ -183,12 +183,12 @@ void add_recovery_key(CLI::App& group, context& c) {
 }
 
 void add_restore(CLI::App& app, context& c) {
-  struct words {
+  struct restore_words {
     restore_wish wish;
     std::string to = "latest";
     std::uint64_t branch = 0;
   };
-  auto w = std::make_shared<words>();
+  auto w = std::make_shared<restore_words>();
   auto* restore =
       app.add_subcommand("restore", "create a standalone node from a backup (point-in-time recovery)");
   restore->add_option("dir", w->wish.folder, "the folder of holdfast backup run")->required();

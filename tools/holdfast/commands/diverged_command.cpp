@@ -103,7 +103,7 @@ std::vector<lost_object> last_states(const standby::diverged_text& text) {
 }
 
 /// The log index of the last change, which is what an entity tag says.
-std::uint64_t revision_in(const reply& answer) {
+std::uint64_t etag_revision(const reply& answer) {
   const auto tag = answer.header("etag");
   std::uint64_t revision = 0;
   if (tag.size() > 2)
@@ -134,7 +134,7 @@ std::string write_again(session& server, const lost_object& lost, std::uint64_t 
   }
   if (there.status >= 400)
     throw failure{error_text(there)};
-  const auto revision = revision_in(there);
+  const auto revision = etag_revision(there);
   const bool untouched = revision != 0 && revision < fork && lost.replaced.value_or(revision) == revision;
   if (gone) {
     if (!untouched)

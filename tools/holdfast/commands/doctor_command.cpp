@@ -4,6 +4,7 @@
 #include "tools/holdfast/client/printable.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
+#include "util/http_status.hpp"
 #include "util/json_fields.hpp"
 #include "util/wall_clock.hpp"
 
