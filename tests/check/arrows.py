@@ -13,6 +13,9 @@ import tempfile
 SUBPROJECTS = {"raft": "", "wal": "", "pmap": "", "util": "", "store": "raft wal pmap util", "crypto": "store util",
                "nodefiles": "crypto store raft wal util", "findings": "store util", "gotemplate": "", "etcd": "store util",
                "objects": "crypto store pmap util", "rebar": "objects gotemplate etcd crypto store util"}
+# The tools that include other tools.
+TOOLS = {"tools/runner": "client", "tools/backup": "client", "tools/console": "client",
+         "tools/holdfast": "client runner backup console agent"}
 PORTS = {"actors/api", "actors/boot", "actors/etcd"}
 TOP_LEVEL = {"actors", "messages", "net", "tests", "tools", "subprojects", "docs"}
 # The folders of actors/api from the lowest up. Each sees itself and what stands in an earlier line; those of one
@@ -81,7 +84,7 @@ def allowed(source, dest):
     if source == "tools/agent":  # it is linked statically
         return False
     if source.startswith("tools/"):
-        return dest in ("messages", "net", "tools/version") or (source, dest) == ("tools/holdfast", "tools/agent")
+        return dest in ("messages", "net", "tools/version") or dest.removeprefix("tools/") in TOOLS.get(source, "").split()
     return False
 
 

@@ -1,5 +1,5 @@
 // backup.json: any text is read or refused, and what is read is written again as the same bytes.
-#include "tools/holdfast/backup/backup_folder.hpp"
+#include "tools/backup/backup_folder.hpp"
 
 #include "tests/fuzz/seeds.hpp"
 

@@ -1,4 +1,4 @@
-#include "tools/holdfast/client/https_transport.hpp"
+#include "tools/client/https_transport.hpp"
 #include "tools/holdfast/run.hpp"
 #include "util/standard_streams.hpp"
 

@@ -1,7 +1,7 @@
 #include "tools/holdfast/run.hpp"
 
 #include "tools/holdfast/apply/apply_command.hpp"
-#include "tools/holdfast/client/printable.hpp"
+#include "tools/client/documents/printable.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
 #include "tools/holdfast/commands/suggestion.hpp"

@@ -1,7 +1,7 @@
 // The whole CLI as a function, so that tests can run command lines against a transport of their own.
 #pragma once
 
-#include "tools/holdfast/client/session.hpp"
+#include "tools/client/session.hpp"
 
 #include <functional>
 #include <iosfwd>

@@ -1,11 +1,11 @@
 // A backup folder: what a source streams is copied, checked, and restored to any moment (B-11, C-27).
-#include "tools/holdfast/backup/backup_folder.hpp"
-#include "tools/holdfast/backup/backup_index.hpp"
-#include "tools/holdfast/backup/backup_work.hpp"
-#include "tools/holdfast/backup/content_copy.hpp"
-#include "tools/holdfast/backup/log_copy.hpp"
-#include "tools/holdfast/backup/log_replay.hpp"
-#include "tools/holdfast/backup/moment.hpp"
+#include "tools/backup/backup_folder.hpp"
+#include "tools/backup/backup_index.hpp"
+#include "tools/backup/backup_work.hpp"
+#include "tools/backup/content_copy.hpp"
+#include "tools/backup/log_copy.hpp"
+#include "tools/backup/log_replay.hpp"
+#include "tools/backup/moment.hpp"
 
 #include "store/cluster_records.hpp"
 #include "store/entry_kinds.hpp"

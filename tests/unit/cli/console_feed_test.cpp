@@ -1,7 +1,7 @@
 // The console's stream while members come and go, against sockets and a clock of the test's own.
 #include "tests/unit/cli/console_lines.hpp"
-#include "tools/holdfast/console/feed.hpp"
-#include "tools/holdfast/console/verdict.hpp"
+#include "tools/console/feed.hpp"
+#include "tools/console/verdict.hpp"
 
 #include <doctest/doctest.h>
 

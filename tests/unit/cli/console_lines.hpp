@@ -1,7 +1,7 @@
 // Lines of the console's stream, of a cluster whose members are called a, b and c.
 #pragma once
 
-#include "tools/holdfast/console/recording.hpp"
+#include "tools/console/recording.hpp"
 
 #include <fmt/format.h>
 

@@ -1,10 +1,10 @@
 // The pure parts of the console: the verdict, conditions, the journal's order, a write's steps, keys, sizes, time.
 #include "tests/unit/cli/console_lines.hpp"
-#include "tools/holdfast/client/document.hpp"
-#include "tools/holdfast/console/condition.hpp"
-#include "tools/holdfast/console/keys.hpp"
-#include "tools/holdfast/console/screens/write_steps.hpp"
-#include "tools/holdfast/console/write_path.hpp"
+#include "tools/client/documents/document.hpp"
+#include "tools/console/condition.hpp"
+#include "tools/console/keys.hpp"
+#include "tools/console/screens/write_steps.hpp"
+#include "tools/console/write_path.hpp"
 
 #include <doctest/doctest.h>
 

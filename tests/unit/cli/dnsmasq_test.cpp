@@ -1,6 +1,6 @@
-#include "tools/holdfast/services/dhcp/boot_files.hpp"
-#include "tools/holdfast/services/dhcp/option_values.hpp"
-#include "tools/holdfast/services/dnsmasq_config.hpp"
+#include "tools/runner/dhcp/boot_files.hpp"
+#include "tools/runner/dhcp/option_values.hpp"
+#include "tools/runner/dnsmasq_config.hpp"
 
 #include <doctest/doctest.h>
 #include <fmt/format.h>

@@ -1,6 +1,6 @@
-#include "tools/holdfast/client/document.hpp"
-#include "tools/holdfast/client/output.hpp"
-#include "tools/holdfast/client/settings.hpp"
+#include "tools/client/documents/document.hpp"
+#include "tools/client/output.hpp"
+#include "tools/client/settings.hpp"
 
 #include <doctest/doctest.h>
 

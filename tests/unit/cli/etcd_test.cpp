@@ -1,6 +1,6 @@
 // How the CLI shows the etcd keyspace. tests/integration/etcd/import_keys.py covers the import.
 #include "tests/unit/cli/cli_world.hpp"
-#include "tools/holdfast/etcd/etcd_summary.hpp"
+#include "tools/console/etcd_summary.hpp"
 
 namespace holdfast::cli {
 

@@ -1,7 +1,7 @@
 // Uploads and downloads that go on where they broke off, against members that die on the way.
 #include "crypto/digest.hpp"
 #include "tests/unit/cli/cli_world.hpp"
-#include "tools/holdfast/client/progress_bar.hpp"
+#include "tools/client/progress_bar.hpp"
 
 #include <algorithm>
 #include <filesystem>

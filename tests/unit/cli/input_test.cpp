@@ -1,9 +1,9 @@
 // The readers of user input: tables of spellings, and seeded round trips.
 #include "net/tls/api_certificate.hpp"
 #include "net/tls/pem.hpp"
-#include "tools/holdfast/backup/moment.hpp"
-#include "tools/holdfast/client/output.hpp"
-#include "tools/holdfast/console/screens/text.hpp"
+#include "tools/backup/moment.hpp"
+#include "tools/client/output.hpp"
+#include "tools/console/screens/text.hpp"
 #include "util/text_input.hpp"
 #include "util/timestamp.hpp"
 #include "util/unicode.hpp"

@@ -1,7 +1,7 @@
-#include "tools/holdfast/services/config/config_archive.hpp"
-#include "tools/holdfast/services/fence.hpp"
-#include "tools/holdfast/services/restart_rules.hpp"
-#include "tools/holdfast/services/service_order.hpp"
+#include "tools/runner/config/config_archive.hpp"
+#include "tools/runner/fence.hpp"
+#include "tools/runner/restart_rules.hpp"
+#include "tools/runner/service_order.hpp"
 
 #include <doctest/doctest.h>
 #include <fmt/format.h>

@@ -1,6 +1,6 @@
 // Whom the CLI speaks to: certificates remembered and refused, members vouching for one another, tokens that
 // stay with the cluster that gave them, another member in the place of one that does not answer.
-#include "tools/holdfast/client/known_node.hpp"
+#include "tools/client/known_node.hpp"
 #include "tools/holdfast/run.hpp"
 
 #include <doctest/doctest.h>

@@ -1,7 +1,7 @@
 #include "tools/holdfast/apply/apply_command.hpp"
 
+#include "tools/client/documents/printable.hpp"
 #include "tools/holdfast/apply/apply_run.hpp"
-#include "tools/holdfast/client/printable.hpp"
 #include "util/http_status.hpp"
 #include "util/json_text.hpp"
 #include "util/utf8_repair.hpp"

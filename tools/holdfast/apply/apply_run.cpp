@@ -1,7 +1,7 @@
 #include "tools/holdfast/apply/apply_run.hpp"
 
 #include "crypto/sealed_value.hpp"
-#include "tools/holdfast/client/output.hpp"
+#include "tools/client/output.hpp"
 #include "util/http_status.hpp"
 #include "util/json_text.hpp"
 #include "util/limit_values.hpp"

@@ -2,9 +2,9 @@
 // them one by one. Blocking.
 #pragma once
 
+#include "tools/client/session.hpp"
 #include "tools/holdfast/apply/field_changes.hpp"
 #include "tools/holdfast/apply/manifest.hpp"
-#include "tools/holdfast/client/session.hpp"
 #include "tools/holdfast/input/param_input.hpp"
 
 namespace holdfast::cli {

@@ -1,7 +1,7 @@
 // What `holdfast apply` changes in one object. Pure.
 #pragma once
 
-#include "tools/holdfast/client/document.hpp"
+#include "tools/client/documents/document.hpp"
 
 #include <optional>
 #include <vector>

@@ -1,8 +1,8 @@
 // Reads the files of `holdfast apply`, and checks all that needs no server. Blocking. Throws failure.
 #pragma once
 
-#include "tools/holdfast/client/settings.hpp"
-#include "tools/holdfast/input/value_review.hpp"
+#include "tools/client/documents/value_review.hpp"
+#include "tools/client/settings.hpp"
 
 namespace holdfast::cli {
 

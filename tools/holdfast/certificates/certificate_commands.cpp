@@ -5,7 +5,7 @@
 #include "net/tls/pem.hpp"
 #include "net/tls/signature.hpp"
 #include "store/certificate_names.hpp"
-#include "tools/holdfast/client/json_access.hpp"
+#include "tools/client/documents/json_access.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
 #include "util/http_status.hpp"
 

@@ -1,7 +1,7 @@
 // actors: the live tree of a member, and the verbs that act on one actor of any member.
-#include "tools/holdfast/client/actor_control.hpp"
+#include "tools/client/actor_control.hpp"
 #include "tools/holdfast/commands/commands.hpp"
-#include "tools/holdfast/console/runs.hpp"
+#include "tools/console/runs.hpp"
 
 namespace holdfast::cli {
 

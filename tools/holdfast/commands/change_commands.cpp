@@ -1,6 +1,6 @@
 // ha address, ha leave, ha dissolve. Each speaks to a member at its own address, since the virtual one goes away under the call.
 // Requirements: C-18.
-#include "tools/holdfast/client/json_access.hpp"
+#include "tools/client/documents/json_access.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
 #include "tools/holdfast/output/names.hpp"
 #include "util/ip_text.hpp"

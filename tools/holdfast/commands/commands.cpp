@@ -1,6 +1,6 @@
 #include "tools/holdfast/commands/commands.hpp"
 
-#include "tools/holdfast/client/printable.hpp"
+#include "tools/client/documents/printable.hpp"
 #include "tools/holdfast/input/object_input.hpp"
 #include "tools/holdfast/output/names.hpp"
 #include "util/http_status.hpp"

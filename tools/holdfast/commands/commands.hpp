@@ -2,7 +2,7 @@
 // work. Argument errors print usage; anything that goes wrong later throws failure.
 #pragma once
 
-#include "tools/holdfast/client/session.hpp"
+#include "tools/client/session.hpp"
 
 #include <CLI/CLI.hpp>
 

@@ -1,7 +1,7 @@
 // ha diverged: what an overtaken active node had written alone, and how it comes back (SYN-11, C-11).
 #include "nodefiles/diverged_file.hpp"
-#include "tools/holdfast/backup/content_file.hpp"
-#include "tools/holdfast/client/file_upload.hpp"
+#include "tools/backup/content_file.hpp"
+#include "tools/client/file_upload.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/keys/diverged_keys.hpp"
 #include "util/json_value.hpp"

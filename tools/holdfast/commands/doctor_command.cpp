@@ -1,7 +1,7 @@
 // doctor, ha doctor: asks every member how it is and says what is wrong and what to do.
 #include "findings/findings_clock.hpp"
-#include "tools/holdfast/client/json_access.hpp"
-#include "tools/holdfast/client/printable.hpp"
+#include "tools/client/documents/json_access.hpp"
+#include "tools/client/documents/printable.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
 #include "util/http_status.hpp"

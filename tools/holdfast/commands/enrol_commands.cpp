@@ -3,7 +3,7 @@
 // Requirements: ENR-01, ENR-15.
 #include "store/entry_kinds.hpp"
 #include "tools/holdfast/certificates/certificate_commands.hpp"
-#include "tools/holdfast/client/json_access.hpp"
+#include "tools/client/documents/json_access.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
 #include "tools/holdfast/commands/setup_commands.hpp"

@@ -1,11 +1,11 @@
 // files, isos: the verbs of the existing client (contract §9), and how far the members are with their copies. Also
 // upload and download of plugin_providers.
 #include "store/file_path.hpp"
-#include "tools/holdfast/client/file_download.hpp"
-#include "tools/holdfast/client/file_upload.hpp"
-#include "tools/holdfast/client/folder_sync.hpp"
-#include "tools/holdfast/client/json_access.hpp"
-#include "tools/holdfast/client/progress_bar.hpp"
+#include "tools/client/file_download.hpp"
+#include "tools/client/file_upload.hpp"
+#include "tools/client/folder_sync.hpp"
+#include "tools/client/documents/json_access.hpp"
+#include "tools/client/progress_bar.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
 #include "util/http_status.hpp"

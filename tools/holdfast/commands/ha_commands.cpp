@@ -1,5 +1,5 @@
 // system ha: status and membership of the cluster (contract §8.2, §8.3).
-#include "tools/holdfast/client/json_access.hpp"
+#include "tools/client/documents/json_access.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
 #include "util/values.hpp"

@@ -1,5 +1,5 @@
 // Commands that need no server: wal check (WAL-09).
-#include "tools/holdfast/client/running_digest.hpp"
+#include "tools/client/documents/running_digest.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 
 #include <wal/meta_pair.hpp>

@@ -1,8 +1,8 @@
 // holdfast lock.
 #include "tools/holdfast/commands/commands.hpp"
-#include "tools/holdfast/services/locks/cluster_lock.hpp"
-#include "tools/holdfast/services/service_definition.hpp"
-#include "tools/holdfast/services/signal_queue.hpp"
+#include "tools/runner/locks/cluster_lock.hpp"
+#include "tools/runner/service_definition.hpp"
+#include "tools/runner/signal_queue.hpp"
 
 #include <CLI/CLI.hpp>
 #include <fcntl.h>

@@ -1,6 +1,6 @@
 // Finds the member that a word of the command line names.
 #include "store/entry_kinds.hpp"
-#include "tools/holdfast/client/json_access.hpp"
+#include "tools/client/documents/json_access.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 
 #include <fmt/format.h>

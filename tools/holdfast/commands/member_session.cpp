@@ -1,6 +1,6 @@
 #include "tools/holdfast/commands/member_session.hpp"
 
-#include "tools/holdfast/client/json_access.hpp"
+#include "tools/client/documents/json_access.hpp"
 #include "util/http_status.hpp"
 
 #include <utility>

@@ -2,7 +2,7 @@
 // actions.
 #include "tools/holdfast/apply/apply_command.hpp"
 #include "tools/holdfast/apply/manifest.hpp"
-#include "tools/holdfast/client/printable.hpp"
+#include "tools/client/documents/printable.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/input/object_input.hpp"
 #include "tools/holdfast/input/param_input.hpp"

@@ -1,8 +1,8 @@
 // holdfast services and holdfast run.
 #include "tools/holdfast/commands/commands.hpp"
-#include "tools/holdfast/services/service_order.hpp"
 #include "tools/holdfast/services/service_reports.hpp"
-#include "tools/holdfast/services/service_runner.hpp"
+#include "tools/runner/service_order.hpp"
+#include "tools/runner/service_runner.hpp"
 #include "util/json_fields.hpp"
 #include "util/process.hpp"
 #include "util/shell_word.hpp"

@@ -2,8 +2,8 @@
 
 #include "crypto/random.hpp"
 #include "nodefiles/join_token.hpp"
+#include "tools/client/documents/json_access.hpp"
 #include "tools/holdfast/certificates/certificate_commands.hpp"
-#include "tools/holdfast/client/json_access.hpp"
 #include "util/json_fields.hpp"
 #include "util/shell_word.hpp"
 

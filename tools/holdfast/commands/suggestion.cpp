@@ -1,6 +1,6 @@
 #include "tools/holdfast/commands/suggestion.hpp"
 
-#include "tools/holdfast/client/printable.hpp"
+#include "tools/client/documents/printable.hpp"
 
 #include <fmt/format.h>
 

@@ -1,6 +1,6 @@
 // support: one archive for whoever helps.
 // Requirements: C-23.
-#include "tools/holdfast/client/json_access.hpp"
+#include "tools/client/documents/json_access.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
 #include "tools/holdfast/run.hpp"
 #include "tools/holdfast/support/support_facts.hpp"

@@ -1,7 +1,7 @@
 // system: actions, active/passive, certs, upgrade; and `ha` and `vip`.
 #include "net/tls/pem.hpp"
 #include "net/tls/signature.hpp"
-#include "tools/holdfast/client/file_upload.hpp"
+#include "tools/client/file_upload.hpp"
 #include "tools/holdfast/certificates/certificate_commands.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/commands/member_session.hpp"

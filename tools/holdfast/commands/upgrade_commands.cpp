@@ -1,7 +1,7 @@
 // ha upgrade, ha restart, ha drain: members go away one at a time while the cluster serves.
 // Requirements: VER-05, B-13.
-#include "tools/holdfast/client/json_access.hpp"
-#include "tools/holdfast/client/printable.hpp"
+#include "tools/client/documents/json_access.hpp"
+#include "tools/client/documents/printable.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
 #include "tools/holdfast/output/names.hpp"
 #include "tools/holdfast/upgrade/upgrade_plan.hpp"

@@ -1,7 +1,7 @@
 #include "tools/holdfast/etcd/etcd_accounts.hpp"
 
 #include "objects/access/etcd_names.hpp"
-#include "tools/holdfast/client/printable.hpp"
+#include "tools/client/documents/printable.hpp"
 #include "util/shell_word.hpp"
 
 #include <fmt/format.h>

@@ -1,7 +1,7 @@
 // Turns the users and roles of an etcd into shell commands that create them in Holdfast. Blocking; changes nothing.
 #pragma once
 
-#include "tools/holdfast/client/session.hpp"
+#include "tools/client/session.hpp"
 #include "tools/holdfast/etcd/etcd_source.hpp"
 
 namespace holdfast::cli {

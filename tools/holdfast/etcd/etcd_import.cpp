@@ -5,9 +5,9 @@
 #include "etcd/limits.hpp"
 #include "etcd/timeline.hpp"
 #include "etcd_internal.pb.h"
-#include "tools/holdfast/client/json_access.hpp"
-#include "tools/holdfast/client/printable.hpp"
-#include "tools/holdfast/services/signal_queue.hpp"
+#include "tools/client/documents/json_access.hpp"
+#include "tools/client/documents/printable.hpp"
+#include "tools/runner/signal_queue.hpp"
 #include "util/http_status.hpp"
 
 #include <fmt/format.h>

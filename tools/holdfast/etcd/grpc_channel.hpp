@@ -1,7 +1,7 @@
 // A blocking gRPC client for unary calls to one server, over TLS or in cleartext. One thread.
 #pragma once
 
-#include "tools/holdfast/client/document.hpp"
+#include "tools/client/documents/document.hpp"
 
 #include <cstddef>
 #include <cstdint>

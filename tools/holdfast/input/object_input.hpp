@@ -3,7 +3,7 @@
 #pragma once
 
 #include "store/object_fields.hpp"
-#include "tools/holdfast/input/value_review.hpp"
+#include "tools/client/documents/value_review.hpp"
 
 namespace holdfast::cli {
 

@@ -1,7 +1,7 @@
 #include "tools/holdfast/input/param_input.hpp"
 
-#include "tools/holdfast/input/value_review.hpp"
-#include "tools/holdfast/input/yaml_scalar.hpp"
+#include "tools/client/documents/value_review.hpp"
+#include "tools/client/documents/yaml_scalar.hpp"
 #include "util/comment_lines.hpp"
 #include "util/ip_text.hpp"
 #include "util/json_reader.hpp"

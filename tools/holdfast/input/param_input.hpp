@@ -1,7 +1,7 @@
 // The VALUE of `set ID param NAME to VALUE`.
 #pragma once
 
-#include "tools/holdfast/client/document.hpp"
+#include "tools/client/documents/document.hpp"
 #include "tools/holdfast/input/schema_fit.hpp"
 
 namespace holdfast::cli {

@@ -1,7 +1,7 @@
 // Which types of value the author of a JSON Schema expects. This only guides parsing; the server validates. Pure.
 #pragma once
 
-#include "tools/holdfast/client/document.hpp"
+#include "tools/client/documents/document.hpp"
 
 namespace holdfast::cli {
 

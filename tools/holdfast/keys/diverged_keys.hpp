@@ -1,7 +1,7 @@
 // Reapplies the keys among the diverged writes of a pair.
 #pragma once
 
-#include "tools/holdfast/client/session.hpp"
+#include "tools/client/session.hpp"
 
 #include <cstdint>
 #include <optional>

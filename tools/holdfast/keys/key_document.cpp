@@ -1,8 +1,8 @@
 #include "tools/holdfast/keys/key_document.hpp"
 
 #include "store/key_records.hpp"
-#include "tools/holdfast/client/json_access.hpp"
-#include "tools/holdfast/client/printable.hpp"
+#include "tools/client/documents/json_access.hpp"
+#include "tools/client/documents/printable.hpp"
 #include "util/base64.hpp"
 #include "util/json_fields.hpp"
 #include "util/limit_values.hpp"

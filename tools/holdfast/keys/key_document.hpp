@@ -1,7 +1,7 @@
 // The document of `kv export` and `kv import`, and the values of `kv txn`. Pure; errors are thrown as failure.
 #pragma once
 
-#include "tools/holdfast/client/document.hpp"
+#include "tools/client/documents/document.hpp"
 
 #include <cstdint>
 #include <iosfwd>

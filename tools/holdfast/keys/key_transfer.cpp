@@ -1,8 +1,8 @@
 #include "tools/holdfast/keys/key_transfer.hpp"
 
-#include "tools/holdfast/client/json_access.hpp"
-#include "tools/holdfast/client/printable.hpp"
-#include "tools/holdfast/services/member_client.hpp"
+#include "tools/client/documents/json_access.hpp"
+#include "tools/client/documents/printable.hpp"
+#include "tools/runner/member_client.hpp"
 #include "util/base64.hpp"
 #include "util/http_status.hpp"
 #include "util/json_fields.hpp"

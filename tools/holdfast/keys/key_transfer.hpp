@@ -1,7 +1,7 @@
 // Reads all keys of a prefix at one revision, and writes more keys than one transaction takes. Blocking; throws failure.
 #pragma once
 
-#include "tools/holdfast/client/session.hpp"
+#include "tools/client/session.hpp"
 #include "tools/holdfast/keys/key_document.hpp"
 
 namespace holdfast::cli {

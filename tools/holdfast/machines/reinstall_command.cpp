@@ -1,7 +1,7 @@
 #include "tools/holdfast/machines/machine_commands.hpp"
 
-#include "tools/holdfast/client/json_access.hpp"
-#include "tools/holdfast/client/printable.hpp"
+#include "tools/client/documents/json_access.hpp"
+#include "tools/client/documents/printable.hpp"
 #include "util/http_status.hpp"
 #include "util/json_fields.hpp"
 #include "util/json_text.hpp"

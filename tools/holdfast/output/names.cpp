@@ -1,6 +1,6 @@
 #include "tools/holdfast/output/names.hpp"
 
-#include "tools/holdfast/client/json_access.hpp"
+#include "tools/client/documents/json_access.hpp"
 #include "util/uuid.hpp"
 
 #include <fmt/format.h>

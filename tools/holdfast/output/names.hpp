@@ -1,8 +1,8 @@
 // Names in place of UUIDs, in arguments and in summaries.
 #pragma once
 
+#include "tools/client/summary.hpp"
 #include "tools/holdfast/commands/commands.hpp"
-#include "tools/holdfast/output/summary.hpp"
 
 namespace holdfast::cli {
 

@@ -10,7 +10,7 @@
 // Pure: no file is touched here. Throws failure, naming the file or object, for whatever is not a pack.
 #pragma once
 
-#include "tools/holdfast/client/document.hpp"
+#include "tools/client/documents/document.hpp"
 
 #include <string>
 #include <string_view>

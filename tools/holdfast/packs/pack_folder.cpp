@@ -1,6 +1,6 @@
 #include "tools/holdfast/packs/pack_folder.hpp"
 
-#include "tools/holdfast/input/source_file.hpp"
+#include "tools/client/documents/source_file.hpp"
 #include "util/unique_fd.hpp"
 
 #include <algorithm>

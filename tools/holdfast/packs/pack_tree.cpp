@@ -1,6 +1,6 @@
 // A pack as a folder tree and back (the format is described in pack.hpp).
-#include "tools/holdfast/client/output.hpp"
-#include "tools/holdfast/client/settings.hpp"
+#include "tools/client/output.hpp"
+#include "tools/client/settings.hpp"
 #include "tools/holdfast/input/object_input.hpp"
 #include "tools/holdfast/packs/pack.hpp"
 #include "util/json_text.hpp"

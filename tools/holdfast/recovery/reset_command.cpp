@@ -5,7 +5,7 @@
 #include "nodefiles/ha_state_store.hpp"
 #include "nodefiles/instance_lock.hpp"
 #include "nodefiles/join_file.hpp"
-#include "tools/holdfast/client/printable.hpp"
+#include "tools/client/documents/printable.hpp"
 #include "util/paths.hpp"
 #include "util/values.hpp"
 

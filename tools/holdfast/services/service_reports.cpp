@@ -1,6 +1,6 @@
 #include "tools/holdfast/services/service_reports.hpp"
 
-#include "tools/holdfast/client/json_access.hpp"
+#include "tools/client/documents/json_access.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
 #include "util/json_fields.hpp"
 

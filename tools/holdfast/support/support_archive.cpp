@@ -1,6 +1,6 @@
 #include "tools/holdfast/support/support_archive.hpp"
 
-#include "tools/holdfast/client/document.hpp"
+#include "tools/client/documents/document.hpp"
 #include "util/unique_fd.hpp"
 
 #ifdef HOLDFAST_HAS_LIBARCHIVE

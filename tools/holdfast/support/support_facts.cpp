@@ -2,8 +2,8 @@
 
 #include "nodefiles/host_facts.hpp"
 #include "store/ha_state.hpp"
-#include "tools/holdfast/client/json_access.hpp"
-#include "tools/holdfast/client/printable.hpp"
+#include "tools/client/documents/json_access.hpp"
+#include "tools/client/documents/printable.hpp"
 #include "util/json_text.hpp"
 
 #include <fcntl.h>

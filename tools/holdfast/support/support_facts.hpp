@@ -4,7 +4,7 @@
 // Requirements: C-23.
 #pragma once
 
-#include "tools/holdfast/client/session.hpp"
+#include "tools/client/session.hpp"
 #include "tools/holdfast/support/support_archive.hpp"
 
 #include <chrono>

@@ -1,8 +1,8 @@
 #include "tools/holdfast/templates/render_command.hpp"
 
-#include "tools/holdfast/client/json_access.hpp"
-#include "tools/holdfast/client/printable.hpp"
-#include "tools/holdfast/input/source_file.hpp"
+#include "tools/client/documents/json_access.hpp"
+#include "tools/client/documents/printable.hpp"
+#include "tools/client/documents/source_file.hpp"
 #include "tools/holdfast/output/names.hpp"
 #include "util/http_status.hpp"
 #include "util/limit_values.hpp"

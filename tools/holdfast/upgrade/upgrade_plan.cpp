@@ -1,6 +1,6 @@
 #include "tools/holdfast/upgrade/upgrade_plan.hpp"
 
-#include "tools/holdfast/client/json_access.hpp"
+#include "tools/client/documents/json_access.hpp"
 
 #include <fmt/format.h>
 

@@ -3,7 +3,7 @@
 // Requirements: VER-05, B-13.
 #pragma once
 
-#include "tools/holdfast/client/document.hpp"
+#include "tools/client/documents/document.hpp"
 
 #include <cstddef>
 #include <string>
