@@ -1,8 +1,8 @@
 #include "tools/holdfast/commands/commands.hpp"
 
 #include "tools/client/documents/printable.hpp"
+#include "tools/holdfast/commands/names.hpp"
 #include "tools/holdfast/input/object_input.hpp"
-#include "tools/holdfast/output/names.hpp"
 #include "util/http_status.hpp"
 #include "util/values.hpp"
 

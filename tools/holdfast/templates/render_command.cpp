@@ -3,7 +3,7 @@
 #include "tools/client/documents/json_access.hpp"
 #include "tools/client/documents/printable.hpp"
 #include "tools/client/documents/source_file.hpp"
-#include "tools/holdfast/output/names.hpp"
+#include "tools/holdfast/commands/names.hpp"
 #include "util/http_status.hpp"
 #include "util/limit_values.hpp"
 #include "util/unicode.hpp"

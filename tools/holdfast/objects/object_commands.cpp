@@ -6,7 +6,7 @@
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/input/object_input.hpp"
 #include "tools/holdfast/input/param_input.hpp"
-#include "tools/holdfast/output/names.hpp"
+#include "tools/holdfast/commands/names.hpp"
 #include "util/http_status.hpp"
 
 #include <chrono>

@@ -1,4 +1,4 @@
-#include "tools/holdfast/output/command_output.hpp"
+#include "tools/holdfast/commands/command_output.hpp"
 
 #include "util/base64.hpp"
 #include "util/json_text.hpp"

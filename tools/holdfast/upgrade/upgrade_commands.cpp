@@ -3,7 +3,7 @@
 #include "tools/client/documents/json_access.hpp"
 #include "tools/client/documents/printable.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
-#include "tools/holdfast/output/names.hpp"
+#include "tools/holdfast/commands/names.hpp"
 #include "tools/holdfast/upgrade/upgrade_plan.hpp"
 #include "util/http_status.hpp"
 

@@ -1,4 +1,4 @@
-#include "tools/holdfast/commands/suggestion.hpp"
+#include "tools/holdfast/usage/suggestion.hpp"
 
 #include "tools/client/documents/printable.hpp"
 

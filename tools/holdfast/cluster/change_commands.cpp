@@ -2,7 +2,7 @@
 // Requirements: C-18.
 #include "tools/client/documents/json_access.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
-#include "tools/holdfast/output/names.hpp"
+#include "tools/holdfast/commands/names.hpp"
 #include "util/ip_text.hpp"
 #include "util/json_fields.hpp"
 #include "util/json_text.hpp"

@@ -1,4 +1,4 @@
-#include "tools/holdfast/commands/setup_commands.hpp"
+#include "tools/holdfast/cluster/setup_commands.hpp"
 
 #include "crypto/random.hpp"
 #include "nodefiles/join_token.hpp"

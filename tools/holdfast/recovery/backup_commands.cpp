@@ -7,7 +7,7 @@
 #include "tools/backup/recovery_keys.hpp"
 #include "tools/client/documents/json_access.hpp"
 #include "tools/holdfast/commands/commands.hpp"
-#include "tools/holdfast/output/command_output.hpp"
+#include "tools/holdfast/commands/command_output.hpp"
 #include "util/json_text.hpp"
 #include "util/paths.hpp"
 #include "util/values.hpp"

@@ -1,4 +1,4 @@
-#include "tools/holdfast/output/names.hpp"
+#include "tools/holdfast/commands/names.hpp"
 
 #include "tools/client/documents/json_access.hpp"
 #include "util/uuid.hpp"

@@ -4,7 +4,7 @@
 #include "nodefiles/join_token.hpp"
 #include "tools/client/documents/json_access.hpp"
 #include "tools/client/documents/printable.hpp"
-#include "tools/holdfast/commands/setup_commands.hpp"
+#include "tools/holdfast/cluster/setup_commands.hpp"
 #include "util/http_status.hpp"
 #include "util/json_fields.hpp"
 #include "util/values.hpp"

@@ -6,7 +6,7 @@
 #include "tools/client/documents/json_access.hpp"
 #include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
-#include "tools/holdfast/commands/setup_commands.hpp"
+#include "tools/holdfast/cluster/setup_commands.hpp"
 #include "util/http_status.hpp"
 #include "util/ip_text.hpp"
 #include "util/shell_word.hpp"

@@ -2,7 +2,7 @@
 #include "nodefiles/damaged_log.hpp"
 #include "nodefiles/ha_state_store.hpp"
 #include "nodefiles/instance_lock.hpp"
-#include "tools/holdfast/commands/setup_commands.hpp"
+#include "tools/holdfast/cluster/setup_commands.hpp"
 #include "util/json_fields.hpp"
 
 #include <sys/stat.h>
