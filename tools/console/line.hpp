@@ -18,7 +18,7 @@ using fact = std::variant<bool, double, std::string>;
 class line;
 using line_ptr = std::shared_ptr<const line>;
 
-/// Keys of inner objects are joined by dots: `Vip.Guard.Ready`. All texts are printable (client/printable.hpp).
+/// Keys of inner objects are joined by dots: `Vip.Guard.Ready`. All texts are printable (client/documents/printable.hpp).
 class line {
 public:
   /// Null for anything but a JSON object.

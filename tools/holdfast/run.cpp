@@ -2,8 +2,15 @@
 
 #include "tools/holdfast/apply/apply_command.hpp"
 #include "tools/client/documents/printable.hpp"
-#include "tools/holdfast/commands/commands.hpp"
-#include "tools/holdfast/commands/member_session.hpp"
+#include "tools/holdfast/cluster/cluster_commands.hpp"
+#include "tools/holdfast/files/file_commands.hpp"
+#include "tools/holdfast/keys/key_commands.hpp"
+#include "tools/holdfast/monitoring/monitoring_commands.hpp"
+#include "tools/holdfast/objects/object_commands.hpp"
+#include "tools/holdfast/packs/pack_commands.hpp"
+#include "tools/holdfast/recovery/recovery_commands.hpp"
+#include "tools/holdfast/services/service_commands.hpp"
+#include "tools/holdfast/support/support_command.hpp"
 #include "tools/holdfast/usage/suggestion.hpp"
 #include "tools/holdfast/etcd/etcd_commands.hpp"
 #include "tools/holdfast/machines/machine_commands.hpp"
@@ -11,6 +18,7 @@
 #include "tools/holdfast/commands/names.hpp"
 #include "tools/holdfast/templates/render_command.hpp"
 #include "tools/holdfast/templates/upload_command.hpp"
+#include "tools/holdfast/usage/usage.hpp"
 #include "tools/version/version.hpp"
 
 #include <algorithm>
@@ -93,7 +101,10 @@ void add_commands(CLI::App& app, context& c, const std::vector<std::string>& arg
   add_local_commands(app, c);
   add_backup_commands(app, c);
   add_doctor_command(app, c);
-  add_support_command(app, c);
+  add_support_command(app, c, [&c](const std::vector<std::string>& words, std::ostream& out) {
+    const auto no_variables = [](const char*) { return std::string(); };
+    return run(words, no_variables, out, out, c.make_transport, c.config.person);
+  });
   add_completion_command(app, c);
   add_help_commands(app, c);
 }

@@ -1,6 +1,7 @@
 // ha address, ha leave, ha dissolve. Each speaks to a member at its own address, since the virtual one goes away under the call.
 // Requirements: C-18.
 #include "tools/client/documents/json_access.hpp"
+#include "tools/holdfast/cluster/cluster_commands.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
 #include "tools/holdfast/commands/names.hpp"
 #include "util/ip_text.hpp"

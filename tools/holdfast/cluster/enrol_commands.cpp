@@ -4,7 +4,7 @@
 #include "store/entry_kinds.hpp"
 #include "tools/holdfast/certificates/certificate_commands.hpp"
 #include "tools/client/documents/json_access.hpp"
-#include "tools/holdfast/commands/commands.hpp"
+#include "tools/holdfast/cluster/cluster_commands.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
 #include "tools/holdfast/cluster/setup_commands.hpp"
 #include "util/http_status.hpp"

@@ -1,7 +1,10 @@
 // system ha: status and membership of the cluster (contract §8.2, §8.3).
 #include "tools/client/documents/json_access.hpp"
-#include "tools/holdfast/commands/commands.hpp"
+#include "tools/holdfast/cluster/cluster_commands.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
+#include "tools/holdfast/monitoring/monitoring_commands.hpp"
+#include "tools/holdfast/recovery/recovery_commands.hpp"
+#include "tools/holdfast/upgrade/upgrade_commands.hpp"
 #include "util/values.hpp"
 
 #include <algorithm>

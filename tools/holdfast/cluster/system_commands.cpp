@@ -3,8 +3,11 @@
 #include "net/tls/signature.hpp"
 #include "tools/client/file_upload.hpp"
 #include "tools/holdfast/certificates/certificate_commands.hpp"
-#include "tools/holdfast/commands/commands.hpp"
+#include "tools/holdfast/cluster/cluster_commands.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
+#include "tools/holdfast/monitoring/monitoring_commands.hpp"
+#include "tools/holdfast/recovery/recovery_commands.hpp"
+#include "tools/holdfast/upgrade/upgrade_commands.hpp"
 #include "util/base64.hpp"
 #include "util/json_text.hpp"
 

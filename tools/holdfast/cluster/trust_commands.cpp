@@ -1,6 +1,6 @@
 // ha roots, rotate, showHa: the trust between the members.
 // Requirements: TLS-04, B-16.
-#include "tools/holdfast/commands/commands.hpp"
+#include "tools/holdfast/cluster/cluster_commands.hpp"
 
 #include "crypto/trust_roots.hpp"
 #include "store/ha_state.hpp"

@@ -21,16 +21,6 @@ namespace holdfast::cli {
 [[nodiscard]] std::unique_ptr<session> session_with(context& c, const value& peer,
                                                     std::chrono::seconds limit);
 
-/// `ha upgrade`, `ha restart`, `ha drain`.
-void add_upgrade_commands(CLI::App& ha, context& c);
-/// `start` and `status` below `system upgrade`, as drpcli has them.
-void add_upgrade_steps(CLI::App& upgrade, context& c);
-/// `ha address`, `ha leave`, `ha dissolve`.
-void add_change_commands(CLI::App& ha, context& c);
-void add_support_command(CLI::App& app, context& c);
-/// What `ha doctor` prints: {"Findings", "Members"}.
-[[nodiscard]] document doctor_report(context& c);
-
 /// Posts a role change and prints the response. If the server responds before the role has moved, waits for the move.
 void change_role(context& c, const std::string& path, const std::string& body);
 /// Moves the active role off a member that is reached only through the virtual IP, which it would give up before it responds.

@@ -6,8 +6,9 @@
 #include "tools/client/folder_sync.hpp"
 #include "tools/client/documents/json_access.hpp"
 #include "tools/client/progress_bar.hpp"
-#include "tools/holdfast/commands/commands.hpp"
+#include "tools/holdfast/cluster/cluster_commands.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
+#include "tools/holdfast/files/file_commands.hpp"
 #include "util/http_status.hpp"
 #include "util/json_text.hpp"
 

@@ -1,9 +1,9 @@
 // holdfast kv.
+#include "tools/holdfast/keys/key_commands.hpp"
 #include "store/key_records.hpp"
 #include "tools/client/documents/json_access.hpp"
 #include "tools/client/documents/printable.hpp"
 #include "tools/client/documents/source_file.hpp"
-#include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/keys/key_transfer.hpp"
 #include "tools/holdfast/services/service_reports.hpp"
 #include "tools/runner/member_client.hpp"

@@ -1,7 +1,7 @@
 // actors: the live tree of a member, and the verbs that act on one actor of any member.
 #include "tools/client/actor_control.hpp"
-#include "tools/holdfast/commands/commands.hpp"
 #include "tools/console/runs.hpp"
+#include "tools/holdfast/monitoring/monitoring_commands.hpp"
 
 namespace holdfast::cli {
 

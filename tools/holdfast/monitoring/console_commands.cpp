@@ -1,7 +1,7 @@
 // status, console, journal, trace: the words of the commands that read the console's stream (console/runs.hpp).
 #include "tools/backup/moment.hpp"
-#include "tools/holdfast/commands/commands.hpp"
 #include "tools/console/runs.hpp"
+#include "tools/holdfast/monitoring/monitoring_commands.hpp"
 #include "util/values.hpp"
 #include "util/wall_clock.hpp"
 #include <fmt/chrono.h>

@@ -1,5 +1,5 @@
 // events, logs, objects, prefs, info.
-#include "tools/holdfast/commands/commands.hpp"
+#include "tools/holdfast/objects/object_commands.hpp"
 
 #include <ostream>
 

@@ -3,10 +3,10 @@
 #include "tools/holdfast/apply/apply_command.hpp"
 #include "tools/holdfast/apply/manifest.hpp"
 #include "tools/client/documents/printable.hpp"
-#include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/input/object_input.hpp"
 #include "tools/holdfast/input/param_input.hpp"
 #include "tools/holdfast/commands/names.hpp"
+#include "tools/holdfast/objects/object_commands.hpp"
 #include "util/http_status.hpp"
 
 #include <chrono>

@@ -1,7 +1,7 @@
 // Writes that depend on what the object was: patches, and the global flag --ref.
-#include "tools/holdfast/commands/commands.hpp"
 
 #include "tools/holdfast/input/param_input.hpp"
+#include "tools/holdfast/objects/object_commands.hpp"
 #include "util/limit_values.hpp"
 
 #include <algorithm>

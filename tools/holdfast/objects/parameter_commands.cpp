@@ -1,8 +1,8 @@
 // Verbs on params and on the lists inside machines, profiles and stages.
 #include "crypto/sealed_value.hpp"
 #include "tools/holdfast/apply/apply_command.hpp"
-#include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/input/param_input.hpp"
+#include "tools/holdfast/objects/object_commands.hpp"
 #include "util/http_status.hpp"
 
 #include <algorithm>

@@ -1,7 +1,7 @@
 // users password|token|passwordhash, and the jobs verbs.
 #include "crypto/random.hpp"
-#include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/commands/names.hpp"
+#include "tools/holdfast/objects/object_commands.hpp"
 #include "util/hex.hpp"
 #include "util/http_status.hpp"
 #include "util/unicode.hpp"

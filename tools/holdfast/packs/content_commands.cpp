@@ -1,6 +1,7 @@
 // contents: content packs on the server.
 #include "tools/holdfast/apply/apply_command.hpp"
-#include "tools/holdfast/commands/commands.hpp"
+#include "tools/holdfast/objects/object_commands.hpp"
+#include "tools/holdfast/packs/pack_commands.hpp"
 #include "util/http_status.hpp"
 
 #include <ostream>

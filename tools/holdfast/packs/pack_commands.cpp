@@ -1,7 +1,7 @@
 // contents bundle, unbundle, document (no server needed), bundlize and convert.
-#include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/commands/names.hpp"
 #include "tools/holdfast/packs/pack.hpp"
+#include "tools/holdfast/packs/pack_commands.hpp"
 #include "tools/holdfast/packs/pack_folder.hpp"
 #include "util/http_status.hpp"
 

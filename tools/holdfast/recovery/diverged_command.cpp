@@ -2,8 +2,8 @@
 #include "nodefiles/diverged_file.hpp"
 #include "tools/backup/content_file.hpp"
 #include "tools/client/file_upload.hpp"
-#include "tools/holdfast/commands/commands.hpp"
 #include "tools/holdfast/keys/diverged_keys.hpp"
+#include "tools/holdfast/recovery/recovery_commands.hpp"
 #include "util/json_value.hpp"
 #include "util/shell_word.hpp"
 

@@ -1,6 +1,6 @@
 // Commands that need no server: wal check (WAL-09).
 #include "tools/client/documents/running_digest.hpp"
-#include "tools/holdfast/commands/commands.hpp"
+#include "tools/holdfast/recovery/recovery_commands.hpp"
 
 #include <wal/meta_pair.hpp>
 #include <wal/verify.hpp>

@@ -1,6 +1,5 @@
 // ha recover: one survivor goes on alone when a majority of the members is lost for good. Needs no server;
 // the daemon must not run on that base root, which the instance lock sees to.
-#include "tools/holdfast/commands/commands.hpp"
 
 #include "crypto/random.hpp"
 #include "nodefiles/damaged_log.hpp"
@@ -10,6 +9,7 @@
 #include "tools/client/documents/json_access.hpp"
 #include "tools/client/known_node.hpp"
 #include "tools/client/documents/printable.hpp"
+#include "tools/holdfast/recovery/recovery_commands.hpp"
 #include "tools/holdfast/recovery/reset_command.hpp"
 #include "util/address_map.hpp"
 #include "util/ip_text.hpp"

@@ -1,10 +1,10 @@
 // ha repair-state: rebuilds a damaged or missing ha-state.json on this machine (C-03, HST-04). Needs no
 // server; the daemon must not run on that base root, which the instance lock sees to.
-#include "tools/holdfast/commands/commands.hpp"
 
 #include "nodefiles/ha_state_store.hpp"
 #include "nodefiles/instance_lock.hpp"
 #include "nodefiles/join_file.hpp"
+#include "tools/holdfast/recovery/recovery_commands.hpp"
 #include "util/paths.hpp"
 
 #include <wal/file_system.hpp>

@@ -1,5 +1,5 @@
 // holdfast lock.
-#include "tools/holdfast/commands/commands.hpp"
+#include "tools/holdfast/services/service_commands.hpp"
 #include "tools/runner/locks/cluster_lock.hpp"
 #include "tools/runner/service_definition.hpp"
 #include "tools/runner/signal_queue.hpp"

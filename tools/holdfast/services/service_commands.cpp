@@ -1,5 +1,5 @@
 // holdfast services and holdfast run.
-#include "tools/holdfast/commands/commands.hpp"
+#include "tools/holdfast/services/service_commands.hpp"
 #include "tools/holdfast/services/service_reports.hpp"
 #include "tools/runner/service_order.hpp"
 #include "tools/runner/service_runner.hpp"

@@ -2,7 +2,8 @@
 // Requirements: C-23.
 #include "tools/client/documents/json_access.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
-#include "tools/holdfast/run.hpp"
+#include "tools/holdfast/monitoring/monitoring_commands.hpp"
+#include "tools/holdfast/support/support_command.hpp"
 #include "tools/holdfast/support/support_facts.hpp"
 #include "util/wall_clock.hpp"
 
@@ -47,11 +48,9 @@ support_parts support_of_cluster(context& c) {
   return out;
 }
 
-support_parts support_of_base_root(context& c, const std::string& base_root) {
+support_parts support_of_base_root(const command_runner& run, const std::string& base_root) {
   std::ostringstream told;
-  const int code = run(
-      {"wal", "check", base_root + "/wal"}, [](const char*) { return std::string(); }, told, told,
-      c.make_transport, c.config.person);
+  const int code = run({"wal", "check", base_root + "/wal"}, told);
   auto out = facts_of_base_root(base_root);
   out.insert(out.begin(),
              {"SUMMARY.txt", "holdfast " HOLDFAST_VERSION ": the base root " + base_root +
@@ -64,7 +63,7 @@ support_parts support_of_base_root(context& c, const std::string& base_root) {
 
 } // namespace
 
-void add_support_command(CLI::App& app, context& c) {
+void add_support_command(CLI::App& app, context& c, const command_runner& run) {
   auto file = std::make_shared<std::string>();
   auto base_root = std::make_shared<std::string>("/var/lib/dr-provision");
   auto* support = app.add_subcommand("support", "write a support bundle, without secrets or objects");
@@ -72,10 +71,10 @@ void add_support_command(CLI::App& app, context& c) {
   auto* local = support->add_flag("--local")->description(
       "collect from a node on this host that does not start; needs no server");
   support->add_option("--base-root", *base_root, "the base root of that node")->needs(local);
-  support->callback([file, base_root, local, &c] {
+  support->callback([file, base_root, local, run, &c] {
     const auto path =
         file->empty() ? "holdfast-support-" + std::to_string(msg::wall_ms() / 1000) + ".tar.gz" : *file;
-    auto parts = *local ? support_of_base_root(c, *base_root) : support_of_cluster(c);
+    auto parts = *local ? support_of_base_root(run, *base_root) : support_of_cluster(c);
     fit_support_parts(parts, most_support_bytes);
     write_support_archive(path, parts);
     *c.out << parts.front().text << "Written to " << path << "\n";

@@ -4,6 +4,8 @@
 #include "tools/client/documents/printable.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
 #include "tools/holdfast/commands/names.hpp"
+#include "tools/holdfast/monitoring/monitoring_commands.hpp"
+#include "tools/holdfast/upgrade/upgrade_commands.hpp"
 #include "tools/holdfast/upgrade/upgrade_plan.hpp"
 #include "util/http_status.hpp"
 

@@ -1,5 +1,5 @@
 // Shell completion: a script made from the command tree itself, so that it cannot fall behind.
-#include "tools/holdfast/commands/commands.hpp"
+#include "tools/holdfast/usage/usage.hpp"
 
 #include <ostream>
 

@@ -1,6 +1,6 @@
 // The global flags of the existing client (contract §9). They may stand before or after the verb.
-#include "tools/holdfast/commands/commands.hpp"
 #include "tools/client/documents/source_file.hpp"
+#include "tools/holdfast/usage/usage.hpp"
 #include "util/paths.hpp"
 #include "util/values.hpp"
 

@@ -1,6 +1,7 @@
 // What --help shows: the commands in the order in which an operator needs them, and examples on each page.
 // tests/integration/cli/help_examples.py runs every example as it is printed.
-#include "tools/holdfast/commands/commands.hpp"
+#include "tools/holdfast/objects/object_commands.hpp"
+#include "tools/holdfast/usage/usage.hpp"
 
 #include <fmt/format.h>
 
