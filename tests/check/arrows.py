@@ -4,6 +4,7 @@
 Exit 0 when every arrow points the allowed way, 1 with one line per offence otherwise.
 `--self-test` plants an offence of every kind in a temporary tree and requires each to be reported.
 """
+import graphlib
 import pathlib
 import re
 import sys
@@ -35,6 +36,7 @@ FORBIDDEN = [
     (r"messages/", r"std::(mutex|atomic)|rapidjson|\bunsigned status|std::string (json|body|verb)\b", "payloads are typed and immutable"),
     (r"actors/(?!runtime/)|tools/holdfastd/", r"actor_cast<(?!caf::)", "a cast bypasses the check of the interface"),
     (r"(actors/(?!runtime/)|messages/|net/|tools/)", CAF_INTERNALS, "only actors/runtime may use CAF's internals"),
+    (r"tools/(holdfast|client|runner|backup|console)/", r'#\s*include\s*"\.\./', "include by the path from the root, which this check follows"),
     (r"actors/(?!runtime/)", r"\bco_spawn\b", "start coroutines with runtime::spawn"),
     (r"actors/(api|boot|etcd|serving|cluster|transfer|standby|rotation|health)/", r"steady_timer|chrono::steady_clock::now", "use the runtime's clock"),
     (GENERIC_API, r'["/]rebar/|kind_fields|"(machines|jobs|bootenvs|stages|workflows|tasks|templates|profiles|subnets|reservations'
@@ -105,8 +107,28 @@ def allowed_in_api(source, dest):
     return source == dest or source == "" or api_level(dest) < api_level(source)
 
 
+def cli_folder(path):
+    """The folder of the CLI that a path is in; files beside the folders count as one. None elsewhere."""
+    parts = path.split("/")[:-1]
+    return "/".join(parts[:3]) if parts[:2] in (["tools", "holdfast"], ["tools", "client"]) else None
+
+
+def cycles(includes):
+    """One line for each include on a cycle. `includes` maps a folder and one that it includes to the place of such a line."""
+    graph = {}
+    for source, dest in includes:
+        graph.setdefault(dest, set()).add(source)
+    try:
+        graphlib.TopologicalSorter(graph).prepare()
+    except graphlib.CycleError as error:
+        cycle = error.args[1]
+        return [f"{includes[edge]}: a cycle between folders: {' -> '.join(cycle)}" for edge in zip(cycle, cycle[1:])]
+    return []
+
+
 def offences(root):
     found = []
+    cli_includes = {}
     for path in sorted(root.rglob("*")):
         rel = path.relative_to(root).as_posix()
         if path.suffix not in (".hpp", ".cpp") or rel.startswith("build") or "/build" in rel:
@@ -132,7 +154,10 @@ def offences(root):
             inner = api_folder(name)
             if folder and inner is not None and not allowed_in_api(folder, inner):
                 found.append(f"{rel}:{number}: {folder} of the API may not include {inner or 'its top'} ({name})")
-    return found
+            edge = cli_folder(rel), cli_folder(name)
+            if all(edge) and edge[0] != edge[1]:
+                cli_includes.setdefault(edge, f"{rel}:{number}")
+    return found + cycles(cli_includes)
 
 
 def self_test():
@@ -160,6 +185,13 @@ def self_test():
         "net/table.hpp": '#include "util/limits.hpp"',
         "subprojects/util/src/a.cpp": '#include "store/x.hpp"',
         "tools/holdfast/a.cpp": '#include "actors/cluster/x.hpp"',
+        "tools/backup/a.cpp": '#include "tools/holdfast/commands/x.hpp"',
+        "tools/console/a.cpp": '#include "tools/runner/x.hpp"',
+        "tools/client/a.cpp": '#include "tools/console/x.hpp"',
+        "tools/holdfast/commands/a.cpp": '#include "tools/holdfast/keys/x.hpp"',
+        "tools/holdfast/keys/a.cpp": '#include "tools/holdfast/services/x.hpp"',
+        "tools/holdfast/services/a.cpp": '#include "tools/holdfast/commands/x.hpp"',
+        "tools/holdfast/input/a.cpp": '#include "../commands/x.hpp"',
         "messages/codec.cpp": "int x;",
         "messages/reply.hpp": "std::string json;",
         "actors/api/routes.cpp": '#include "actors/api/rebar/x.hpp"',
@@ -173,6 +205,8 @@ def self_test():
         "tools/holdfast/spawn.cpp": "::posix_spawn(x);",
     }
     sound = {
+        "tools/holdfast/apply/b.cpp": '#include "tools/holdfast/commands/x.hpp"\n#include "tools/backup/x.hpp"',
+        "tools/runner/b.cpp": '#include "tools/client/x.hpp"',
         "actors/api/b.cpp": '#include "actors/api/system/x.hpp"',
         "actors/api/events/b.cpp": '#include "actors/api/events/x.hpp"\n#include "actors/api/http/x.hpp"',
     }
