@@ -9,7 +9,7 @@ import subprocess
 import sys
 
 # A library of the daemon, one of the CLI, a program, and a unit test.
-TARGETS = ("libholdfast_cluster.a.p", "libholdfast_cli.a.p", "fuzz_peer_frame.p", "unit_consensus.p")
+TARGETS = ("libholdfast_cluster.a.p", "libholdfast_cli.a.p", "fuzz_replay.p", "unit_consensus.p")
 
 
 def main():

@@ -1,8 +1,8 @@
-# Fuzz targets. With -Dfuzz=true (clang) each links libFuzzer; otherwise it links a small driver that runs the
-# target's seeds and a few thousand mutations of them as an ordinary test.
+# Fuzz targets. With -Dfuzz=true (clang) each is a program with libFuzzer. Otherwise one program runs the seeds of the named
+# target and a few thousand mutations of them as an ordinary test.
 fuzz_targets = {
   'archive_entry': [transfer_dep],
-  'backup_record': [cli_dep],
+  'backup_record': [backup_dep],
   'chaos_scenario': [chaos_check_dep],
   'certificate': [net_dep],
   'claim_frame': [vip_dep],
@@ -37,21 +37,29 @@ fuzz_targets = {
   'upload_headers': [api_dep],
   'snapshot': [messages_dep],
 }
+fuzz_arguments = get_option('fuzz') ? ['-fsanitize=fuzzer,address,undefined'] : ['-DHOLDFAST_FUZZ_REPLAY']
+sanitized_targets = ['etcd_request', 'template', 'transaction', 'snapshot']
 if get_option('fuzz')
-  fuzz_arguments = ['-fsanitize=fuzzer,address,undefined']
-  fuzz_driver = []
+  foreach name, needs : fuzz_targets
+    executable('fuzz_' + name, 'fuzz_' + name + '.cpp', dependencies: needs, cpp_args: fuzz_arguments, link_args: fuzz_arguments)
+  endforeach
 else
-  fuzz_arguments = []
-  fuzz_driver = static_library('fuzz_driver', 'replay_main.cpp', include_directories: root_inc)
+  replay_names = []
+  replay_sources = ['replay_main.cpp']
+  replay_needs = []
+  foreach name, needs : fuzz_targets
+    if get_option('b_sanitize') == 'none' or name in sanitized_targets # the others would need an instrumented daemon and CLI
+      replay_names += name
+      replay_sources += 'fuzz_' + name + '.cpp'
+      replay_needs += needs
+    endif
+  endforeach
+  fuzz_replay = executable('fuzz_replay', replay_sources, dependencies: replay_needs, cpp_args: fuzz_arguments,
+    override_options: 'unity=off')
+  foreach name : replay_names
+    test('fuzz ' + name, fuzz_replay, args: name, timeout: 60, suite: ['pure', 'heavy'] + (name in sanitized_targets ? ['sanitize'] : []))
+  endforeach
 endif
-foreach name, needs : fuzz_targets
-  target = executable('fuzz_' + name, 'fuzz_' + name + '.cpp', dependencies: needs, link_whole: fuzz_driver,
-    cpp_args: fuzz_arguments, link_args: fuzz_arguments)
-  if not get_option('fuzz')
-    test('fuzz ' + name, target, timeout: 60,
-      suite: ['pure', 'heavy'] + (name in ['etcd_request', 'template', 'transaction', 'snapshot'] ? ['sanitize'] : []))
-  endif
-endforeach
 
 # With the address sanitizer in every build, for what a client sends comes here first. Unoptimized: g++ 12 -O2 leaves
 # the check of some accesses out.
@@ -64,7 +72,7 @@ if not get_option('fuzz')
 endif
 fuzz_json_text = executable('fuzz_json_text', json_text_sources, include_directories: root_inc,
   dependencies: util_dep.partial_dependency(includes: true, compile_args: true), cpp_args: json_text_arguments, link_args: json_text_arguments,
-  override_options: ['optimization=0'])
+  override_options: ['optimization=0', 'unity=off'])
 if not get_option('fuzz')
-  test('fuzz json_text', fuzz_json_text, suite: ['pure', 'heavy', 'sanitize'], timeout: 60)
+  test('fuzz json_text', fuzz_json_text, args: 'json_text', suite: ['pure', 'heavy', 'sanitize'], timeout: 60)
 endif

@@ -1,8 +1,8 @@
 // Runs a fuzz target as an ordinary test: every file given (or found in a folder given), every seed of the
 // target, and a fixed number of random mutations of all of them. The same seed gives the same run.
 //
-//   fuzz_<what> [--runs N] [--seed N] [file or folder]...
-#include "tests/fuzz/seeds.hpp"
+//   fuzz_replay TARGET [--runs N] [--seed N] [file or folder]...
+#include "tests/fuzz/targets.hpp"
 
 #include <algorithm>
 #include <cstdlib>
@@ -12,8 +12,6 @@
 #include <iterator>
 #include <random>
 #include <string>
-
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size);
 
 namespace {
 
@@ -84,11 +82,20 @@ input mutate(input bytes, const std::vector<input>& corpus, std::mt19937_64& ran
 } // namespace
 
 int main(int argc, char** argv) {
+  const auto found = holdfast::fuzz::targets().find(argc > 1 ? argv[1] : "");
+  if (found == holdfast::fuzz::targets().end()) {
+    std::cerr << "the first argument must be one of:";
+    for (const auto& [name, functions] : holdfast::fuzz::targets())
+      std::cerr << ' ' << name;
+    std::cerr << '\n';
+    return 2;
+  }
+  const auto& target = found->second;
   std::uint64_t runs = 5'000;
   std::uint64_t seed = 1;
-  std::vector<input> corpus = holdfast::fuzz::seeds();
+  std::vector<input> corpus = target.seeds();
   corpus.emplace_back();
-  for (int i = 1; i < argc; ++i) {
+  for (int i = 2; i < argc; ++i) {
     const std::string argument = argv[i];
     if ((argument == "--runs" || argument == "--seed") && i + 1 < argc)
       (argument == "--runs" ? runs : seed) = std::strtoull(argv[++i], nullptr, 10);
@@ -96,11 +103,11 @@ int main(int argc, char** argv) {
       collect(argument, corpus);
   }
   for (const auto& bytes : corpus)
-    LLVMFuzzerTestOneInput(bytes.data(), bytes.size());
+    target.run(bytes.data(), bytes.size());
   std::mt19937_64 random{seed};
   for (std::uint64_t i = 0; i < runs; ++i) {
     const input bytes = mutate(corpus[random() % corpus.size()], corpus, random);
-    LLVMFuzzerTestOneInput(bytes.data(), bytes.size());
+    target.run(bytes.data(), bytes.size());
   }
   std::cout << corpus.size() << " inputs and " << runs << " mutations of them (seed " << seed << ")\n";
 }

@@ -2,9 +2,21 @@
 // it says that a promise is broken.
 #pragma once
 
+#include "tests/fuzz/targets.hpp"
+
 #include <cstdint>
 #include <cstdlib>
 #include <vector>
+
+#ifdef HOLDFAST_FUZZ_REPLAY // one program links many targets, so their two functions get internal linkage
+extern "C" {
+static int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size);
+}
+namespace holdfast::fuzz {
+static std::vector<std::vector<std::uint8_t>> seeds();
+static const bool is_added = add_target(__BASE_FILE__, {LLVMFuzzerTestOneInput, seeds});
+} // namespace holdfast::fuzz
+#endif
 
 namespace holdfast::fuzz {
 
