@@ -14,7 +14,7 @@ import sys
 
 PASSED = {"OK", "EXPECTEDFAIL"}
 SKIPPED = {"SKIP"}
-LONGEST = 10
+COSTLIEST = 20
 LAST_LINES = 8
 LINE_WIDTH = 400
 LEFT_OUT = re.compile(r"^skipped: (.+)$", re.M)
@@ -52,15 +52,19 @@ def read(paths):
     return tests, missing
 
 
+def cpu_seconds(test):
+    """Of the test and the processes that it waited for. 0 for one that failed, which does not report them."""
+    return float(("0", *CPU.findall(told(test)))[-1])
+
+
 def table(phases, tests):
     print("seconds")
     for phase in phases:
         name, _, seconds = phase.partition("=")
         print(f"{int(seconds):7}  {name}")
-    print("        the longest tests:")
-    for test in sorted(tests, key=lambda one: -one.get("duration", 0))[:LONGEST]:
-        cpu = "".join(f" (CPU {seconds})" for seconds in CPU.findall(told(test))[-1:])
-        print(f"{test.get('duration', 0):7.0f}  {test['name'].rpartition(' / ')[2].replace('_ ', ': ')}{cpu}")
+    print(f"    CPU  elapsed  the costliest tests; all used {sum(map(cpu_seconds, tests)):.0f} CPU seconds")
+    for test in sorted(tests, key=lambda one: (-cpu_seconds(one), -one.get("duration", 0)))[:COSTLIEST]:
+        print(f"{cpu_seconds(test):7.0f}  {test.get('duration', 0):7.0f}  {test['name'].rpartition(' / ')[2].replace('_ ', ': ')}")
 
 
 def main():

@@ -30,7 +30,11 @@ def main():
     assert code == 0 and lines[-1] == "2 passed, 0 failed, 2 skipped", lines
     assert "skipped in p:s / in part: slow disks: there is no strace" in lines, lines
     assert "skipped: p:s / not here: needs root" in lines, lines
-    assert "     61  build" in lines and lines.index("    100  in part") < lines.index("      3  whole"), lines
+    assert "     61  build" in lines and lines.index("      0      100  in part") < lines.index("      0        3  whole"), lines
+
+    many = [{"name": f"p:s / t{cpu}", "result": "OK", "duration": 50 - cpu, "stderr": f"cpu seconds: {cpu}.0\n"} for cpu in range(30)]
+    _, lines = summary(root, many, "--phase", "tests=1")
+    assert "435 CPU seconds" in lines[2] and [line.split()[-1] for line in lines[3:-1]] == [f"t{cpu}" for cpu in range(29, 9, -1)], lines
 
     code, lines = summary(root, [*TESTS, {"name": "p:s / broken", "result": "FAIL", "duration": 1}])
     assert code == 1 and lines[-2:] == ["failed: p:s / broken (FAIL)", "2 passed, 1 failed, 2 skipped"], lines
