@@ -308,3 +308,9 @@ def real_etcd(place):
     finally:
         process.kill()
         process.wait()
+
+
+def fill(client, name, count, **fields):
+    for start in range(0, count, 3000):
+        puts = [{"request_put": {"key": name + b"%06d" % number, **fields}} for number in range(start, min(count, start + 3000))]
+        client.call("Txn", success=[{"request_txn": {"success": puts[at:at + 60]}} for at in range(0, len(puts), 60)])

@@ -1,6 +1,9 @@
 """Looks for a secret in bytes, however it may be written there."""
 import base64
 import binascii
+import re
+
+SIGNING = re.compile(rb'\{"Val":"([^"\\]+)"\}')
 
 
 def raw_forms(secret):

@@ -5,70 +5,10 @@
 
 BUILD is as for installed.py. Needs root and a mirror.
 """
-import contextlib
-import pathlib
-import signal
-import sys
-import tempfile
 
-from hosts import ENVIRONMENT, HERE, Host, fresh_root, output_of
 
 # isort: split
-from cluster_tools import run_tests, select_tests
-from harness import need_program, need_root
-from setup_site import Server, Site
-from site_setup import TESTS
-from vip_rig import Rig
-
-ROOT = HERE.parents[1]
-
-
-class SystemdServer(Server):
-    def __init__(self, rig, host):
-        self.rig, self.host, self.k, self.name, self.options = rig, host, host.k, host.name, {}
-        host.wait_booted()
-        host.run("apt-get -y -q --no-install-recommends install /srv/packages/1/holdfastd_*.deb /srv/packages/1/holdfast_*.deb")
-        self.root = pathlib.Path(f"/proc/{host.init}/root/var/lib/dr-provision")
-
-    def launch(self):
-        self.host.run("cat >>/etc/default/holdfast; systemctl start --no-block holdfastd",
-                      given="".join(f"{name}={value}\n" for name, value in self.options.items()))
-
-    def pid(self):
-        """As seen from outside the host."""
-        return int(output_of(["pgrep", "-P", str(self.host.init), "-x", "holdfastd"]))
-
-    def kill(self):
-        self.host.run("systemctl kill --kill-whom=main -s KILL holdfastd; systemctl stop holdfastd")
-
-    def log(self):
-        return self.host.run("journalctl -u holdfastd -o cat")
-
-    def command(self):
-        return ["nsenter", "-t", str(self.host.init), "-a", "env", "-i", *map("=".join, ENVIRONMENT.items()), "holdfast"]
-
-    def put_file(self, name, text):
-        self.host.write(f"/etc/{name}", text)
-        return f"/etc/{name}"
-
-
-def main(tests=TESTS, server=SystemdServer, more_packages="", usage=__doc__):
-    if len(sys.argv) < 2:
-        sys.exit(usage)
-    build = pathlib.Path(sys.argv[1]).resolve()
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))  # ends the hosts too
-    need_root()
-    need_program("mmdebstrap")
-    with tempfile.TemporaryDirectory() as packages:
-        output_of([ROOT / "tools/package.sh", "--from", build, f"{packages}/1"])
-        pathlib.Path(packages).chmod(0o755)
-        base = fresh_root(ROOT / "build/package-root", packages, more_packages)
-    for test in select_tests(tests, sys.argv[2:]):
-        with contextlib.ExitStack() as stack:
-            folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="holdfast-package-")))
-            rig = stack.enter_context(Rig())
-            hosts = [stack.enter_context(Host(rig, k, base, folder)) for k in (1, 2, 3)]
-            run_tests([test], Site(rig, [server(rig, host) for host in hosts], build / "tools/holdfast/holdfast", folder))
+from one_command_tools import main
 
 
 if __name__ == "__main__":

@@ -5,10 +5,10 @@
 import functools
 import pathlib
 
-from one_command import SystemdServer, main
+from one_command_tools import SystemdServer, main
 
 # isort: split
-from examples import TESTS
+from examples_tools import TESTS
 from real_programs import database_and_application
 from service_site import ServiceServer
 

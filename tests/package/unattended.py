@@ -24,7 +24,7 @@ from host_tools import isolate_mounts
 from vip_rig import Rig, sh
 
 sys.path.insert(0, str(HERE.parent / "clients"))
-import patroni  # noqa: E402
+import patroni_tools as patroni  # noqa: E402
 
 ROOT = HERE.parents[1]
 PASSWORD = "the password of the site"

@@ -15,7 +15,7 @@ import sys
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
 
 import _paths  # noqa: E402, F401
-from catch_up import generation
+from catch_up_tools import generation
 from cluster_harness import Cluster
 from cluster_tools import expect, own_id, wait_member
 from etcd_gate import serve_etcd

@@ -12,7 +12,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
 
 import _paths  # noqa: E402, F401
 import pair_tools
-from catch_up import Load
+from catch_up_tools import Load
 from cluster_harness import Cluster
 from cluster_tools import Cli, expect, quietly, wait_member
 from deltas import MACHINE_BYTES, MACHINES, logged_per_update, stored
@@ -20,7 +20,7 @@ from etcd_gate import KEY, expect_etcd_gated, expect_etcd_works, expect_long_key
 from fleet_tools import create_fleet
 from harness import wait_for
 from mixed_versions import Mixed, last_release, try_mix
-from rolling_upgrade import health, upgrade
+from rolling_upgrade_tools import health, upgrade
 from steady import LONGEST_ELECTION_TIMEOUT, STEADY_ACTIVE
 from upgrade_tools import Clients, Services
 from version_gate import DAMAGED

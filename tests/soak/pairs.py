@@ -22,13 +22,13 @@ from harness import Workplace, wait_for  # noqa: E402
 from pair_links import LinkedPair  # noqa: E402
 from pair_tools import (LIMIT, become, follows, has, names_on, pair, switch_under_load, wait_equal_logs, wait_whole,  # noqa: E402
                         write, written)
-from standby_backup import restore_moments  # noqa: E402
+from standby_backup_tools import restore_moments  # noqa: E402
 from standby_cluster import become_a_cluster  # noqa: E402
-from standby_fork import cut_and_heal  # noqa: E402
-from standby_pair import shows_lag  # noqa: E402
-from standby_roles import stays_passive  # noqa: E402
-from standby_streams import MOST_LOG, beside_slow, wal_size  # noqa: E402
-from standby_sync import silence_standby  # noqa: E402
+from standby_fork_tools import cut_and_heal  # noqa: E402
+from standby_pair_tools import shows_lag  # noqa: E402
+from standby_roles_tools import stays_passive  # noqa: E402
+from standby_streams_tools import MOST_LOG, beside_slow, wal_size  # noqa: E402
+from standby_sync_tools import silence_standby  # noqa: E402
 from table import percentile  # noqa: E402
 from timing import figure  # noqa: E402
 

@@ -14,7 +14,7 @@ from console_tools import Stream, life_of
 from harness import wait_for
 from pair_tools import become, names_on, options, pair, run_apart, start_pair, wait_equal_logs, wait_whole
 from recovery_tools import content, download, upload
-from standby_streams import LIVE, Consumer
+from standby_streams_tools import LIVE, Consumer
 from standby_vip import set_up
 from vip_rig import Rig
 from workload import Writers

@@ -20,7 +20,7 @@ from cluster_tools import Cli, expect, select_tests
 from harness import USER, Workplace, wait_for
 from mixed_versions import last_release
 from pair_tools import by_commands, pair
-from standby_backup import Backup
+from standby_backup_tools import Backup
 from timing import DEADLINE, figure, sized
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[3] / "tools/bench"))

@@ -6,10 +6,9 @@ import sys
 
 import _paths  # noqa: F401
 from cluster_tools import expect
-from etcd_tools import MESSAGES, Gateway, Grpc, by_role, encoded, etcd_cluster, etcd_options, etcd_port, patiently, prefix
+from etcd_tools import MESSAGES, Gateway, Grpc, by_role, encoded, etcd_cluster, etcd_options, etcd_port, fill, patiently, prefix
 from harness import wait_for
 from input_tools import equal
-from limits import fill
 from pair_tools import options, run_apart, start_pair
 from recovery_tools import Operator
 

@@ -11,7 +11,7 @@ import sys
 
 import _paths  # noqa: F401
 from cluster_tools import expect, run_tests
-from etcd_tools import MESSAGES, Gateway, Grpc, Stream, encoded, patiently, prefix, refusal
+from etcd_tools import MESSAGES, Gateway, Grpc, Stream, encoded, fill, patiently, prefix, refusal
 from harness import USER, Workplace, free_port, wait_for
 from input_tools import contains, equal
 from pair_tools import metric
@@ -118,12 +118,6 @@ def test_transactions(_, client, __):
     client.call("Txn", success=[read] * 128)
     for operations in ([read] * 129, [{"request_txn": {"success": [read] * 64}}] * 64):
         equal(refusal(client.call, "Txn", success=operations).text, "etcdserver: too many operations in txn request")
-
-
-def fill(client, name, count, **fields):
-    for start in range(0, count, 3000):
-        puts = [{"request_put": {"key": name + b"%06d" % number, **fields}} for number in range(start, min(count, start + 3000))]
-        client.call("Txn", success=[{"request_txn": {"success": puts[at:at + 60]}} for at in range(0, len(puts), 60)])
 
 
 def test_many_keys(_, client, __):

@@ -9,11 +9,10 @@ import sys
 import time
 
 import _paths  # noqa: F401
-import limits
+from etcd_tools import (COMPACTED, UNAVAILABLE, Gateway, Grpc, Stream, by_role, encoded, etcd_cluster, etcd_options, etcd_port, patiently, prefix, refusal)
+import etcd_tools
 from cluster_harness import STEADY, Cluster
 from cluster_tools import expect
-from etcd_tools import (COMPACTED, UNAVAILABLE, Gateway, Grpc, Stream, by_role, encoded, etcd_cluster, etcd_options, etcd_port, patiently,
-                        prefix, refusal)
 from harness import skip_part, wait_for
 from host_tools import fill, isolate_mounts, mounted
 from input_tools import RAW, contains, equal, status_of
@@ -171,7 +170,7 @@ def test_full_disk(place, _):
         client = Grpc.of(node.start())
         lease = client.call("LeaseGrant", TTL=600).ID
         client.put(b"key")
-        limits.fill(client, b"/many/" + b"n" * 50, 6000)
+        etcd_tools.fill(client, b"/many/" + b"n" * 50, 6000)
         filler = fill(disk)
         os.truncate(filler, filler.stat().st_size - (8 << 20))
         wait_for(lambda: Gateway(node.address, etcd_port(node)).probe("/readyz")[0] == 503, 30, "the disk to count as full")

@@ -13,7 +13,7 @@ from cluster_harness import STEADY, Cluster
 from cluster_tools import expect, quietly, run_tests, select_tests, wait_member
 from etcd_tools import DENIED, Grpc, Refusal, encoded, etcd_options, patiently, prefix, refusal
 from harness import USER, Workplace, need_program, wait_for
-from import_keys import HOLDFAST, MIB, Target, certificate, etcd, fill
+from import_keys_tools import HOLDFAST, MIB, Target, certificate, etcd, fill
 from input_tools import contains, equal
 from timing import DEADLINE
 

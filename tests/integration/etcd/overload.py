@@ -11,10 +11,9 @@ import sys
 
 import _paths  # noqa: F401
 from cluster_tools import expect, run_tests
-from etcd_tools import MESSAGES, METHODS, UNAVAILABLE, Grpc, Stream, by_role, etcd_cluster, etcd_options, prefix, refusal
+from etcd_tools import MESSAGES, METHODS, UNAVAILABLE, Grpc, Stream, by_role, etcd_cluster, etcd_options, fill, prefix, refusal
 from harness import PASSWORD, Workplace, is_sanitized, skip_part, wait_for
 from input_tools import RAW, contains, equal
-from limits import fill
 from timing import DEADLINE
 
 

@@ -7,7 +7,7 @@ import shutil
 import sys
 
 import _paths  # noqa: F401
-from backup_safety import three_members
+from backup_safety_tools import three_members
 from cluster_tools import expect, quietly, wait_member
 from harness import wait_for
 from pair_tools import LIMIT, pair, run_apart

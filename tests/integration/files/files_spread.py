@@ -11,7 +11,7 @@ import signal
 import sys
 
 import _paths  # noqa: F401
-from catch_up import Load, generation
+from catch_up_tools import Load, generation
 from cluster_harness import STEADY, Cluster, serve
 from harness import Workplace, wait_for
 from pair_tools import metric

@@ -15,7 +15,7 @@ import tarfile
 import zipfile
 
 import _paths  # noqa: F401
-from backup_safety import three_members
+from backup_safety_tools import three_members
 from harness import wait_for
 from input_tools import RAW, contains, equal, headers_of, status_of, write_file
 from pair_tools import run_apart

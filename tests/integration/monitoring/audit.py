@@ -18,7 +18,7 @@ from etcd_tools import Grpc, by_role, etcd_cluster, refusal
 from harness import USER, need_root, wait_for
 from host_tools import mounted
 from input_tools import RAW, equal
-from log_reader import Piped
+from log_reader_tools import Piped
 from pair_tools import become, metric, pair, run_apart
 
 QUIET = ["--log-format", "json", "--log-level", "error"]

@@ -4,7 +4,6 @@ usage: console_stream.py HOLDFASTD [TEST…]
 
 Requirements: LOG-05, C-23.
 """
-import base64
 import contextlib
 import itertools
 import json
@@ -20,6 +19,7 @@ import time
 import _paths  # noqa: F401
 from cluster_harness import STEADY, Cluster, serve
 from cluster_tools import expect, own_id, run_tests
+from console_stream_tools import basic, roles
 from console_tools import PATH, Stream, fail_for_good, journal_of
 from harness import PASSWORD, USER, Workplace, wait_for
 from roles import slow_call
@@ -32,15 +32,6 @@ NAMES = {"server-1", "server-2", "server-3"}
 
 def name_of(cluster, node):
     return f"server-{cluster.nodes.index(node) + 1}"
-
-
-def roles(cluster):
-    active = cluster.active()
-    return (active, *(node for node in cluster.nodes if node is not active))
-
-
-def basic(user, password):
-    return "Basic " + base64.b64encode(f"{user}:{password}".encode()).decode()
 
 
 def add_user(cluster, name, password, *claims):

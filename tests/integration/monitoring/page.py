@@ -12,7 +12,6 @@ from page_browser import Browser, Keys, webdriver  # first: it may start the tes
 import base64
 import contextlib
 import datetime
-import hashlib
 import http.server
 import json
 import pathlib
@@ -21,7 +20,6 @@ import signal
 import socket
 import ssl
 import statistics
-import subprocess
 import sys
 import threading
 import time
@@ -32,6 +30,7 @@ from cluster_tools import expect, own_id, peer_ids, quietly, run_tests
 from harness import PASSWORD, USER, Workplace, wait_for
 from input_tools import equal
 from page_machines import follows_a_log_through_a_failover, shows_machines_as_far_as_permitted, shows_the_progress_of_machines
+from page_tools import key_of, log_in
 from steady import STEADY_ACTIVE
 from timing import SOAK, figure
 from vip_rig import Rig, VipCluster, enter
@@ -41,12 +40,6 @@ PORTAL, FOREIGN = "https://10.77.0.10:4443", "https://127.0.0.1:4443"
 MARKUP = "<img src=x onerror=alert(1)>"
 OF_THE_NETWORK = "Failed to load resource", "WebSocket connection to", "WebSocket is already in"
 NEW_PASSWORD = "nobody knöws"
-
-
-def key_of(pem):
-    key = subprocess.run("openssl x509 -pubkey -noout | openssl pkey -pubin -outform der", shell=True, input=pem.encode(),
-                         capture_output=True, check=True).stdout
-    return base64.b64encode(hashlib.sha256(key).digest()).decode()
 
 
 class OtherSite(http.server.BaseHTTPRequestHandler):
@@ -80,12 +73,6 @@ def other_site(node, address):
         for connection in accepted:  # a browser opens spare ones, and would send its next request for that address here
             with contextlib.suppress(OSError):
                 socket.socket.shutdown(connection, socket.SHUT_RDWR)
-
-
-def log_in(browser, user, password):
-    browser.sees("Log in")
-    browser.tab_to("User")
-    browser.press(user, Keys.TAB, password, Keys.ENTER)
 
 
 def task(browser, button, *keys):

@@ -11,7 +11,7 @@ import time
 import _paths  # noqa: F401
 from cluster_harness import STEADY, Cluster
 from harness import USER, Workplace
-from page import key_of, log_in
+from page_tools import key_of, log_in
 from page_browser import Browser
 
 LOAD_SECONDS = 60  # gives the charts something to show

@@ -24,14 +24,14 @@ import traceback
 import _paths  # noqa: F401
 from cluster_harness import Cluster, serve
 from cluster_tools import Cli, expect, quietly, run_tests, url_of, wait_member
-from console_stream import basic, roles
+from console_stream_tools import basic, roles
 from console_tools import Stream, fail_for_good
 from harness import PASSWORD, USER, Workplace, need_program, wait_for
 from mixed_versions import last_release
 from pair_tools import pair, wait_whole
 from peer_links import openssl
 from removed_member import Attacker
-from standby_fork import fork
+from standby_fork_tools import fork
 from steady import STEADY_ACTIVE
 from timing import DEADLINE, SOAK, sized
 from trust_tools import Clock, numbers_of, serves_all, wait_signs

@@ -9,7 +9,7 @@ import shutil
 import sys
 
 import _paths  # noqa: F401
-from catch_up import generation
+from catch_up_tools import generation
 from cluster_harness import Cluster
 from cluster_tools import expect, own_id, peer_ids, peers, quietly, url_of, wait_member
 from harness import PASSWORD, USER, wait_for

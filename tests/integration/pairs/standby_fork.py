@@ -7,15 +7,14 @@ import base64
 import json
 import re
 import sys
-import time
 
 import _paths  # noqa: F401
 from cluster_tools import Cli, expect
 from costly import basic
 from harness import wait_for
 from pair_links import LinkedPair
-from pair_tools import (LIMIT, Events, Writers, become, findings, metric, pair, run_apart, wait_equal_logs, wait_role,
-                        wait_whole, write, written)
+from pair_tools import (LIMIT, Events, become, findings, metric, pair, run_apart, wait_equal_logs, wait_whole)
+from standby_fork_tools import cut_and_heal, files_aside, fork, keys_aside
 from timing import figure, sized
 
 STEPS = ("diverged", "diverged_file", "cut", "following")
@@ -36,37 +35,6 @@ def chain_at(node, index):
 def expect_equal_chains(one, other):
     index = min(node.client().call("GET", "system/consensus/verify")["SyncedIndex"] for node in (one, other))
     expect(chain_at(one, index) == chain_at(other, index) != "", f"C-11: the logs differ at index {index}")
-
-
-def files_aside(node):
-    return sorted(node.root.glob("diverged/*-epoch-*.jsonl"))
-
-
-def keys_aside(node):
-    """The first line of a file is its head."""
-    return {json.loads(line).get("Key") for file in files_aside(node) for line in file.read_text().splitlines()[1:]}
-
-
-def cut_and_heal(linked, older, newer, pause=0.0):
-    """Both live and write on their own, the older one until it hears of the other; all of that is put aside. Returns the seconds
-    from the end of the cut until it is off."""
-    linked.cut()
-    become(newer, "active", force=True)
-    expect(written(older, "lost", "older") and written(older, "disputed", "older"), "the active goes on alone")
-    expect(written(newer, "disputed", "newer"), "the promoted node takes writes")
-    client = older.client()
-    with Writers([older], count=1) as writers:
-        writers.wait_more()
-        time.sleep(pause)
-        linked.heal()
-        healed = time.monotonic()
-        wait_for(lambda: client.request("GET", "/health/active")[0] != 200, LIMIT, "the older active to be off")
-        took = time.monotonic() - healed
-        expect(write(client, "late")[0] == 503, "SYN-11: the older active takes a write after it has heard of the newer one")
-    wait_whole(newer, older)
-    missing = {"lost", "disputed", *writers.written} - keys_aside(older)
-    expect(not missing, f"C-11: acknowledged by the older active, and in no file: {sorted(missing)[:5]}")
-    return took
 
 
 def test_overtaken_active(place, holdfast):
@@ -173,17 +141,6 @@ def test_password_of_the_older_line(place, _):
     linked.heal()
     wait_whole(second, first)
     expect(status() == 403, "a password that is in no log any more is taken")
-
-
-def fork(older, newer, name):
-    """Both have written alone, and nobody has heard of the other yet. The older one is off."""
-    newer.kill()
-    expect(written(older, f"lost-{name}"), "the active goes on alone")
-    older.kill()
-    newer.start(wait=False)
-    wait_role(newer, "passive")
-    become(newer, "active", force=True)
-    expect(written(newer, f"kept-{name}"), "the promoted node takes writes")
 
 
 def test_crash_points(place, _):

@@ -17,7 +17,7 @@ from harness import free_port, wait_for
 from pair_links import LinkedPair
 from pair_tools import (LIMIT, become, follows, has, options, pair, run_apart, shown, switch, synced, wait_role, wait_whole, write,
                         written)
-from standby_backup import Backup, backup_token
+from standby_backup_tools import Backup, backup_token
 from steady import freeze
 from timing import DEADLINE, SOAK, sized
 

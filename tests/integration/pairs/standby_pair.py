@@ -10,12 +10,13 @@ import re
 import sys
 
 import _paths  # noqa: F401
-from cluster_tools import Cli, expect, own_id, quietly, url_of
+from cluster_tools import Cli, expect, quietly, url_of
 from harness import USER, wait_for
 from pair_links import Eavesdropper, LinkedPair
-from pair_tools import (LIMIT, TOKEN, follows, has, metric, names_on, run_apart, shown, switch, wait_equal_logs, wait_role,
+from pair_tools import (LIMIT, TOKEN, follows, has, names_on, run_apart, shown, switch, wait_equal_logs, wait_role,
                         wait_whole, write)
 from secret_search import holds
+from standby_pair_tools import shows_lag
 from timing import DEADLINE
 from trust_tools import Clock
 
@@ -116,12 +117,6 @@ def test_strangers(place, holdfast, library):
     told = Cli(holdfast, place.path / "home").refused(nodes[0], "doctor")
     expect("has no copy of the active node's data yet" in told and "'another'" in told, f"doctor: {told}")
     wait_whole(active, place.node("welcome", extra=words(active, token=lasting)).start(wrapper=clock.wrapper, wait=False))
-
-
-def shows_lag(active, observer):
-    rows = [row for row in shown(active).get("Streams", ()) if row["LagBytes"] and row["LagMs"]]
-    return rows and all(metric(active, f"holdfast_standby_lag_{what}", peer=own_id(observer))
-                        for what in ("entries", "bytes", "seconds"))
 
 
 def test_distant(place, *_):

@@ -13,8 +13,9 @@ import time
 import _paths  # noqa: F401
 from cluster_tools import Cli, expect, own_id
 from harness import wait_for
-from pair_tools import (LIMIT, PLANNED, Events, become, findings, has, metric, options, pair, run_apart, shown, start_pair,
+from pair_tools import (LIMIT, PLANNED, Events, become, findings, has, metric, options, pair, run_apart, start_pair,
                         switch, switch_under_load, wait_role, wait_whole, written)
+from standby_roles_tools import stays_passive
 from timing import figure, sized
 from trust_tools import Clock
 
@@ -49,15 +50,6 @@ def test_under_load(place, *_):
     """SYN-07, SYN-08, SYN-12, D-02: by two commands, by --force, and by USR2 and USR1, while clients write."""
     gaps = switch_under_load(place, len(PLANNED), pause=sized(0.03, 0.005))
     figure("pair: longest gap between writes in a planned switch", max(gaps.values()), at_most=LONGEST_GAP)
-
-
-def stays_passive(node, seconds):
-    """SYN-09: asked all the time."""
-    until = time.monotonic() + seconds
-    while time.monotonic() < until:
-        expect(wait_for(lambda: shown(node), 20, "an answer")["Role"] == "passive", "SYN-09: a standby promoted itself")
-        expect(not written(node, "nobody"), "SYN-09: a standby took a write")
-        time.sleep(0.1)
 
 
 def test_loss(place, holdfast, library):

@@ -16,7 +16,7 @@ import _paths  # noqa: F401
 from cluster_harness import STEADY, Cluster
 from cluster_tools import expect, quietly, url_of
 from harness import USER, free_port, need_program, wait_for
-from local_access import INIT, Root, basic, status_with
+from local_access_tools import INIT, Root, basic, status_with
 from pair_tools import pair, run_apart
 from recovery_tools import Operator, content, create_profiles, download, upload
 from timing import DEADLINE

@@ -15,24 +15,16 @@ import subprocess
 import sys
 
 import _paths  # noqa: F401
+from backup_safety_tools import three_members
 from cluster_harness import Cluster
-from cluster_tools import expect, url_of, wait_member
+from cluster_tools import expect, url_of
 from harness import wait_for
 from pair_tools import LIMIT, become, names_on, pair, run_apart, wait_role, wait_whole
 from recovery_tools import (Operator, blob_of, content, create_profiles, download, has_secret, now, overwrite, stored_at, upload,
                             wait_active)
-from standby_backup import Backup, backup_token
-from steady import STEADY_ACTIVE, freeze
+from standby_backup_tools import Backup, backup_token
+from steady import freeze
 from trust_tools import Clock
-
-
-def three_members(place):
-    """The cluster, then its members with the active one first."""
-    cluster = Cluster(place, extra=STEADY_ACTIVE).form()
-    for node in cluster.nodes:
-        wait_member(cluster, node)
-    active = cluster.active()
-    return cluster, active, *(node for node in cluster.nodes if node is not active)
 
 
 def test_lagging_survivor(place, holdfast, _):

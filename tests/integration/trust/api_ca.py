@@ -10,6 +10,7 @@ import subprocess
 import sys
 
 import _paths  # noqa: F401
+from api_ca_tools import OWN, covers, found
 from ca_tools import accepts, certificates_in, export, fingerprint, ok, presented, site_certificate
 from cluster_harness import STEADY, Cluster
 from cluster_tools import Cli, expect, own_id
@@ -17,23 +18,6 @@ from etcd_tools import etcd_options, etcd_port
 from harness import wait_for
 from pair_tools import pair, run_apart
 from timing import DEADLINE
-
-INIT = ("init", "--load-balancer", Cluster.virtual, "--force")
-OWN = "node.holdfast.internal"
-
-
-def found(cli, first, *others, options=()):
-    report = cli.ha(first, *INIT, *options)
-    for node in others:
-        cli.ha(node, "join", report["JoinCommand"].split()[-1])
-    return report
-
-
-def covers(trusted, *nodes):
-    """At the members' addresses, for the cluster's certificate and their own."""
-    for node in nodes:
-        wait_for(lambda node=node: accepts(trusted, node) and accepts(trusted, node, select=OWN), DEADLINE,
-                 f"{trusted.name} to verify {node.address}")
 
 
 def restore(cli, place, node, *options):

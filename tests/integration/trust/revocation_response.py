@@ -10,7 +10,7 @@ import json
 import sys
 
 import _paths  # noqa: F401
-from api_ca import OWN, covers, found
+from api_ca_tools import OWN, covers, found
 from ca_tools import accepts, export, ok, site_certificate
 from cluster_harness import STEADY, Cluster
 from cluster_tools import Cli, expect, own_id

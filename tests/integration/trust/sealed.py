@@ -5,19 +5,17 @@ usage: sealed.py HOLDFASTD
 """
 import base64
 import binascii
-import re
 import sys
 import threading
 
 import _paths  # noqa: F401
-from catch_up import Load
+from catch_up_tools import Load
 from cluster_harness import TRANSPORT, Cluster, node_serves
 from cluster_tools import expect, run_tests
 from harness import USER, Workplace, wait_for
 from long_absence import stop_all
+from secret_search import SIGNING
 from steady import STEADY_ACTIVE
-
-SIGNING = re.compile(rb'\{"Val":"([^"\\]+)"\}')
 
 
 class Secrets:

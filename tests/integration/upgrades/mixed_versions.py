@@ -14,7 +14,7 @@ import signal
 import subprocess
 
 import _paths  # noqa: F401
-from catch_up import Load, expect_equal
+from catch_up_tools import Load, expect_equal
 from cluster_harness import Cluster, node_serves
 from cluster_tools import Cli, expect, own_id, quietly, wait_member
 from harness import SKIP, Workplace, skip, wait_for

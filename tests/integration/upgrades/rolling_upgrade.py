@@ -16,8 +16,9 @@ import pair_tools
 from cluster_harness import Cluster
 from cluster_tools import Cli, expect, own_id, quietly, run_tests, url_of, wait_member
 from harness import Workplace, wait_for
+from rolling_upgrade_tools import health, upgrade
 from steady import STEADY_ACTIVE
-from timing import DEADLINE, figure, sized
+from timing import figure, sized
 from upgrade_tools import Clients, Services
 
 QUIET = "--quiet-machine" in sys.argv
@@ -28,16 +29,6 @@ CLIENTS = 64 if QUIET else sized(8, 64)
 def restart(node, query=""):
     status, _, data = node.client().request("POST", f"/api/v3/system/restart{query}", {})
     return status, data.decode()
-
-
-def health(node):
-    return node.client().call("GET", "system/consensus/health")
-
-
-def upgrade(cli, node, *words):
-    code, out, err = cli.run(node, "ha", "upgrade", *words, timeout=4 * DEADLINE)
-    expect(code == 0, f"ha upgrade: {code}: {out}{err}")
-    return out
 
 
 def passives(cluster):
