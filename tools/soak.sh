@@ -173,21 +173,21 @@ run_part() {
     sanitize) step env -u HOLDFAST_SOAK tools/sanitize.sh daemon ;;
     sanitize-units) step env -u HOLDFAST_SOAK tools/sanitize.sh units ;;
     operating)
-      integration monitoring/page.py --timed
+      integration monitoring/test_page.py --timed
       integration monitoring/alert_rules.py --prometheus
       step python3 tests/soak/alerts.py rules "$chaos"
       step python3 tests/soak/alerts.py load "$daemon" 12
-      step python3 tests/package/one_command.py "$build"
-      step python3 tests/package/unattended.py "$build"
-      step python3 tests/package/installed.py "$build" ;;
+      step python3 tests/package/test_one_command.py "$build"
+      step python3 tests/package/test_unattended.py "$build"
+      step python3 tests/package/test_installed.py "$build" ;;
     pairs)
       step python3 tests/soak/pairs.py "$daemon" "$cli"
       integration pairs/standby_kills.py --kills 1000 --seed "$seed" ;;
     operators) integration recovery/operator_model.py "$cli" "$seed" --count 200 --jobs 6 ;;
     services)
       step python3 tests/chaos/service_copies.py "$daemon" "$cli" --rounds 34 --seed "$seed"
-      step python3 tests/package/services.py "$build" ;;
-    patroni) step python3 tests/clients/patroni.py "$daemon" "$cli" ;;
+      step python3 tests/package/test_services.py "$build" ;;
+    patroni) step python3 tests/clients/test_patroni.py "$daemon" "$cli" ;;
     exhaustion) step python3 tests/soak/exhaustion.py "$daemon" "$cli" ;;
     job-history) integration api/job_history.py "$cli" ;;
     liveness) step "$chaos" run --simulate --seed "$((seed * 1000))" --seeds 500 tests/chaos/simulated/liveness.chaos ;;

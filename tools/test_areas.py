@@ -5,7 +5,7 @@ from pathlib import PurePosixPath
 # Each folder directly below one of these is a component, and needs its own row. Deeper folders may inherit one.
 CONTAINERS = {".", "actors", "actors/api", "subprojects", "tools", "tools/holdfast"}
 
-# A word is the start of a script's or scenario's path, below tests/integration or else below tests.
+# A word is the start of a script's or scenario's path, below tests/integration or else below tests. The prefix test_ is left out.
 AREAS = {
     ".": "",
     ".ci": "",
@@ -66,21 +66,21 @@ AREAS = {
     "subprojects/rebar": "clients/ provisioning/ boot/ api/input_objects api/job_ api/machines_gone cli/packs cli/render_cli "
                          "files/files_logs previous/newer_rules previous/old_",
     "subprojects/store": "storage/ previous/",
-    "subprojects/util": "*/input_ hosts/test_secret_files cli/test_printed_commands",
+    "subprojects/util": "*/input_ hosts/secret_files cli/printed_commands",
     "subprojects/wal": "storage/",
     "tools": "cli/demo_tarball",
     "tools/agent": "provisioning/agent provisioning/starter",
     "tools/bench": "",
     "tools/chaos": "chaos/*.chaos chaos/simulation chaos/check_scenarios",
     "tools/holdfast": "cli/",
-    "tools/holdfast/apply": "cli/apply cli/repeats cli/test_written_values",
+    "tools/holdfast/apply": "cli/apply cli/repeats cli/written_values",
     "tools/holdfast/backup": "recovery/ pairs/standby_backup previous/stored_data",
     "tools/holdfast/certificates": "trust/generated_certificates cli/input_cli",
     "tools/holdfast/client": "cli/ files/files_resume files/changing_sources",
     "tools/holdfast/commands": "cli/ cluster/quick_setup recovery/runbooks services/locks services/key_export",
     "tools/holdfast/console": "monitoring/console_ monitoring/true_status",
     "tools/holdfast/etcd": "etcd/import_keys etcd/migration",
-    "tools/holdfast/input": "cli/input_cli cli/test_written_values cli/packs files/changing_sources",
+    "tools/holdfast/input": "cli/input_cli cli/written_values cli/packs files/changing_sources",
     "tools/holdfast/keys": "services/key",
     "tools/holdfast/machines": "provisioning/agent.py provisioning/starter",
     "tools/holdfast/output": "cli/",
@@ -113,4 +113,4 @@ def areas_of(path: str) -> list[str] | None:
 
 
 def is_in_area(script: str, area: str) -> bool:
-    return fnmatch.fnmatchcase(script.removeprefix("tests/").removeprefix("integration/"), area + "*")
+    return fnmatch.fnmatchcase(script.removeprefix("tests/").removeprefix("integration/").replace("/test_", "/"), area + "*")

@@ -25,7 +25,7 @@ TESTS = [
     Test("unit_ vip", {"unit"}, {"actors/vip/vip_lease.cpp", "net/address.hpp"}, {}, []),
     Test("api system", {"pure"}, {"actors/api/forward/forward_rules.cpp", "net/address.hpp"}, {}, []),
     daemon_test("vip_ the script form", "tests/integration/vip/vip_faults.py"),
-    daemon_test("cluster_ forwarding", "tests/integration/api/forwarding.py", "harness.py"),
+    daemon_test("cluster_ forwarding", "tests/integration/api/test_forwarding.py", "harness.py"),
     *(daemon_test(f"other {number}", f"other{number}.py", "harness.py") for number in range(MOST_BY_HELPER + 1)),
 ]
 OTHERS = [test.name for test in TESTS if test.name.startswith("other")]
@@ -58,10 +58,10 @@ def main():
     for folder in ("new", "actors/new", "actors/api/new/deep", "subprojects/new/src", "tools/holdfast/new"):
         assert areas_of(folder + "/a.cpp") is None, f"{folder} inherits the tests of another component"
     daemon_tests = [daemon_test(script, script) for script in scripts]
-    for folder, script in (("actors/transfer/links", "files/files_spread"), ("actors/standby", "pairs/standby_pair"),
-                           ("actors/rotation", "trust/rotation"), ("actors/etcd", "etcd/etcdctl"),
-                           ("actors/api/rebar/boot", "boot/boot_isos"), ("tools/holdfast/services/dhcp", "services/runner"),
-                           ("tools/holdfast/backup", "recovery/backup_safety")):
+    for folder, script in (("actors/transfer/links", "files/files_spread"), ("actors/standby", "pairs/test_standby_pair"),
+                           ("actors/rotation", "trust/rotation"), ("actors/etcd", "etcd/test_etcdctl"),
+                           ("actors/api/rebar/boot", "boot/test_boot_isos"), ("tools/holdfast/services/dhcp", "services/test_runner"),
+                           ("tools/holdfast/backup", "recovery/test_backup_safety")):
         assert f"tests/integration/{script}.py" in choose({folder + "/a.cpp"}, daemon_tests)[0], f"{folder} does not select {script}"
 
     # A program is made of its sources, of what they include however far away, and of its libraries.

@@ -1,4 +1,4 @@
-"""Servers of a rig that run services. tests/package/services.py replaces them with real systemd hosts."""
+"""Servers of a rig that run services. tests/package/test_services.py replaces them with real systemd hosts."""
 import contextlib
 import json
 import os

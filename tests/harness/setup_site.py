@@ -1,4 +1,4 @@
-"""Servers of a rig on which Holdfast was just installed. tests/package/one_command.py replaces them with real systemd hosts."""
+"""Servers of a rig on which Holdfast was just installed. tests/package/test_one_command.py replaces them with real systemd hosts."""
 import contextlib
 import json
 import os

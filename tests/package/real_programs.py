@@ -1,4 +1,4 @@
-"""PostgreSQL, an application that needs it, and HAProxy on systemd hosts. services.py runs this."""
+"""PostgreSQL, an application that needs it, and HAProxy on systemd hosts. test_services.py runs this."""
 from cluster_tools import expect
 from harness import wait_for
 from service_site import EXAMPLES, expect_exit, fetch

@@ -17,11 +17,11 @@ foreach t : [
   ['mixed cluster with 0.1.0', '../integration/upgrades/mixed_versions.py', []],
   ['every mix of three members with 0.1.0', '../integration/upgrades/mixed_versions.py', ['--every-mix', holdfast_exe]],
   ['the end of an upgrade from 0.1.0', '../integration/upgrades/version_gate.py', []],
-  ['mixed cluster, upgrade and pair with 0.2.0', 'mixed_releases.py', [holdfast_exe, '0.2.0']],
-  ['mixed cluster, upgrade and pair with 0.3.0', 'mixed_releases.py', [holdfast_exe, '0.3.0']],
-  ['mixed cluster, upgrade and pair with 0.4.0', 'mixed_releases.py', [holdfast_exe, '0.4.0']],
-  ['mixed cluster, upgrade and pair with 0.5.0', 'mixed_releases.py', [holdfast_exe, '0.5.0']],
-  ['a rolling upgrade on an idle machine', '../integration/upgrades/rolling_upgrade.py', [holdfast_exe, '--quiet-machine']],
+  ['mixed cluster, upgrade and pair with 0.2.0', 'test_mixed_releases.py', [holdfast_exe, '0.2.0']],
+  ['mixed cluster, upgrade and pair with 0.3.0', 'test_mixed_releases.py', [holdfast_exe, '0.3.0']],
+  ['mixed cluster, upgrade and pair with 0.4.0', 'test_mixed_releases.py', [holdfast_exe, '0.4.0']],
+  ['mixed cluster, upgrade and pair with 0.5.0', 'test_mixed_releases.py', [holdfast_exe, '0.5.0']],
+  ['a rolling upgrade on an idle machine', '../integration/upgrades/test_rolling_upgrade.py', [holdfast_exe, '--quiet-machine']],
 ]
   test(t[0], python, args: [files(t[1]), holdfastd_exe, t[2]], suite: ['integration', 'soak', 'upgrades'], timeout: 600,
     is_parallel: false)

@@ -23,7 +23,7 @@ def runs(sanitized, plain):
     daemon, cli = sanitized / "tools/holdfastd/holdfastd", plain / "tools/holdfast/holdfast"
 
     def script(name, *arguments):
-        return [sys.executable, next(TESTS.glob(f"**/{name}.py")), daemon, *arguments]
+        return [sys.executable, next(path for path in TESTS.rglob("*.py") if str(path).replace("/test_", "/").endswith(f"/{name}.py")), daemon, *arguments]
 
     def scenario(name):
         return [plain / "tools/chaos/holdfast-chaos", "run", "--daemon", daemon, TESTS / f"chaos/{name}.chaos"]

@@ -1,9 +1,9 @@
-"""What each command does in each life cycle state. life_cycle.py runs the table.
+"""What each command does in each life cycle state. test_life_cycle.py runs the table.
 
 An entry is a pattern for the exit code, a space and the output. A column is a state with qualifiers, such as "member alone" for a
 member whose peers are gone. It uses the entry of its longest prefix, else that of its group, else "any".
 """
-WAY_OUT = None  # it would change the state or the settings; life_cycle.py and the tests of that command run it
+WAY_OUT = None  # it would change the state or the settings; test_life_cycle.py and the tests of that command run it
 OK = "0 "
 NEVER_WHEN_REMOVED = r"try again|no-quorum|no quorum|member-away|ha recover|firewall"
 GROUPS = {"fresh": "single", "standalone": "single", "restored": "single"}

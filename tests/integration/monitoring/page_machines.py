@@ -1,4 +1,4 @@
-"""The tests of the web UI's Machines view. page.py runs them."""
+"""The tests of the web UI's Machines view. test_page.py runs them."""
 import urllib.parse
 
 import _paths  # noqa: F401

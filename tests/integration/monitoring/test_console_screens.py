@@ -17,7 +17,7 @@ from console_terminal import Terminal
 from harness import need_program
 from timing import DEADLINE
 
-KEPT = pathlib.Path(__file__).with_suffix(".txt")
+KEPT = pathlib.Path(__file__).with_name("console_screens.txt")
 VIEWS = ["cluster", "actors", "writes", "address", "files", "journal", "findings", "supervision"]
 SIZES = [(80, 24), (120, 40)]
 TO_THE_END = ["}"] * 11 + ["p"]

@@ -4,7 +4,7 @@ the loss of all hosts and a restore, and the backup timer continues.
 
     unattended.py BUILD
 
-BUILD is as for installed.py. Needs root, a mirror, Patroni and PostgreSQL.
+BUILD is as for test_installed.py. Needs root, a mirror, Patroni and PostgreSQL.
 """
 import contextlib
 import pathlib
@@ -165,7 +165,7 @@ def main():
         output_of([ROOT / "tools/package.sh", "--from", pathlib.Path(sys.argv[1]).resolve(), f"{packages}/1"])
         pathlib.Path(packages).chmod(0o755)
         base = fresh_root(ROOT / "build/package-root", packages)
-        output_of([sys.executable, HERE / "container.py", *pathlib.Path(packages).glob("1/*.image.tar")])
+        output_of([sys.executable, HERE / "test_container.py", *pathlib.Path(packages).glob("1/*.image.tar")])
     isolate_mounts()
     with contextlib.ExitStack() as stack:
         run_tests([forms_without_a_command, host_is_replaced, all_hosts_are_lost_and_restored, timer_continues], Site(stack, base))

@@ -3,7 +3,7 @@
 
     one_command.py BUILD [TEST...]
 
-BUILD is as for installed.py. Needs root and a mirror.
+BUILD is as for test_installed.py. Needs root and a mirror.
 """
 
 

@@ -1,4 +1,4 @@
-"""The scenarios of tests/integration/services/examples.py with the packages and holdfast-run@.service under a real systemd.
+"""The scenarios of tests/integration/services/test_examples.py with the packages and holdfast-run@.service under a real systemd.
 
     services.py BUILD [TEST...]
 """
