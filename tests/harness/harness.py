@@ -30,8 +30,16 @@ signal.signal(signal.SIGQUIT, signal.SIG_DFL)  # a shell ignores it in what it r
 
 
 def skip(reason):
+    if pytest := sys.modules.get("pytest"):
+        pytest.skip(reason, allow_module_level=True)
     print(f"skipped: {reason}", file=sys.stderr)
     sys.exit(SKIP)
+
+
+def is_skip(error):
+    """Whether `skip` has raised it."""
+    pytest = sys.modules.get("pytest")
+    return error.code == SKIP if isinstance(error, SystemExit) else bool(pytest) and isinstance(error, pytest.skip.Exception)
 
 
 def skip_part(reason):
@@ -223,8 +231,8 @@ class Node:
 class Workplace:
     """A temporary folder and the nodes in it; kept, and named, when the test fails."""
 
-    def __init__(self, daemon):
-        self.daemon = daemon
+    def __init__(self, daemon, holdfast=None):
+        self.daemon, self.holdfast = daemon, holdfast
         self.path = pathlib.Path(tempfile.mkdtemp(prefix="holdfast-test-"))
         self.nodes = []
 
@@ -242,7 +250,7 @@ class Workplace:
             if node.process and node.process.poll() is None:
                 node.process.send_signal(signal.SIGCONT)
                 node.kill()
-        if kind is None or (kind is SystemExit and error.code in (0, SKIP)):
+        if kind is None or is_skip(error) or (kind is SystemExit and error.code == 0):
             shutil.rmtree(self.path, ignore_errors=True)
         else:
             print(f"kept for inspection: {self.path}", file=sys.stderr)

@@ -8,6 +8,7 @@ import os
 
 DEADLINE = 120.0  # seconds, for any one step
 SOAK = os.environ.get("HOLDFAST_SOAK") == "1"  # run at full size, including the parts that the gate leaves out
+QUIET = os.environ.get("HOLDFAST_QUIET_MACHINE") == "1"  # nothing else runs, so a test may measure more
 
 
 def sized(gate, soak):
