@@ -2,8 +2,8 @@
 python = find_program('python3')
 # Only Debian's own interpreter sees its pytest package.
 pytest = find_program('/usr/bin/python3', 'python3')
-pytest_args = ['-m', 'pytest', '--quiet']
-pytest_programs = ['--holdfastd', holdfastd_exe, '--holdfast', holdfast_exe] # after the file, which tells pytest where conftest.py is
+pytest_args = ['-m', 'pytest', '--verbose', '--build=' + meson.project_build_root()]
+pytest_env = {'PYTEST_DISABLE_PLUGIN_AUTOLOAD': '1'}
 # A test's timeout only ends a hang, so it leaves room for a busy machine and for the test's own deadline to report first.
 add_test_setup('isolated', exe_wrapper: find_program('isolate.sh'), timeout_multiplier: 6, is_default: true)
 doctest_main = static_library('doctest_main', 'unit/doctest_main.cpp', dependencies: doctest_dep)
@@ -14,10 +14,11 @@ unit_dep = declare_dependency(link_whole: doctest_main, dependencies: [doctest_d
 foreach room : ['messages', 'runtime', 'net', 'node', 'cluster', 'daemon', 'consensus', 'replay', 'peer', 'api', 'vip', 'rotation', 'transfer', 'standby', 'cli', 'chaos']
   subdir('unit' / room)
 endforeach
+subdir('chaos') # has sync_delay
+pytest_programs = [holdfastd_exe, holdfast_exe, clock_shift, sync_delay] # what the fixtures of conftest.py find in the build folder
 subdir('integration')
 subdir('previous')
-subdir('chaos')
-subdir('clients') # uses sync_delay from chaos
+subdir('clients')
 subdir('fuzz')
 
 test('no closure dies twice', python, args: [files('check/await_closures.py'), meson.project_source_root()], suite: 'check')

@@ -40,9 +40,10 @@ case "$profile $(uname -m) $(${CXX:-c++} -dumpversion)" in
 esac
 
 # Meson looks for optional libraries only while it configures, and the gate installs more of them than the demo.
+# It also lists the test files only then.
 configure() {
   local wanted again=()
-  wanted="${options[*]} $(pkg-config --list-all | sort | cksum)"
+  wanted="${options[*]} $(pkg-config --list-all | sort | cksum) $(python3 "$source_root/tools/test_discovery.py" | cksum)"
   if [ -f "$folder/build.ninja" ]; then
     [ "$(cat "$folder/configured" 2>/dev/null)" != "$wanted" ] || return 0
     again=(--reconfigure)

@@ -109,14 +109,15 @@ class Tree:
             return set()
         folders = (script.parent, self.root / "tests/harness", *self.root.glob("tests/integration/*/"))
         found = (folder / f"{word}.py" for word in IMPORT.findall(script.read_text()) for folder in folders)
-        return {path.resolve() for path in found if path.is_file()}
+        fixtures = {self.root / "tests/conftest.py"} if script.name.startswith("test_") and self.root / "tests" in script.parents else set()
+        return {path.resolve() for path in found if path.is_file()} | fixtures
 
 
 def read_tests(tree):
     programs = {target["id"]: target["filename"] for target in introspect(tree.build, "--targets")}
     for test in introspect(tree.build, "--tests"):
         built = [pathlib.Path(name).relative_to(tree.build).as_posix() for one in test["depends"] for name in programs[one]]
-        words = {(tree.build / word).resolve() for word in test["cmd"]}
+        words = {(tree.build / word.partition("::")[0]).resolve() for word in test["cmd"]}  # pytest's FILE::CASE
         scripts = [path for path in words if path.is_file() and tree.own(path)]
         files = set().union(*map(tree.made_of, built))
         yield Test(test["name"], {suite.split(":")[-1] for one in test["suite"] for suite in one.split("+")}, files,

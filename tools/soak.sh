@@ -75,6 +75,7 @@ build=build/release
 chaos=$build/tools/chaos/holdfast-chaos
 daemon=$build/tools/holdfastd/holdfastd
 cli=$build/tools/holdfast/holdfast
+pytest=(/usr/bin/python3 -m pytest --verbose "--build=$build")
 declare -A passed=() skipped=()
 failed=
 reached=" " # names of the scenarios that were begun
@@ -167,27 +168,26 @@ run_part() {
     slopes) slopes ;;
     full-size) suite --no-suite upgrades --no-suite check ;;
     upgrades) suite --suite upgrades ;;
-    compatibility)
-      step tests/isolate.sh /usr/bin/python3 -m pytest tests/previous/same_commands.py --holdfastd "$daemon" --holdfast "$cli" ;;
+    compatibility) step tests/isolate.sh "${pytest[@]}" tests/previous/same_commands.py ;;
     tests-of-*) step python3 tests/previous/earlier_tests.py "$build" "${kind#tests-of-}" ;;
     sanitize) step env -u HOLDFAST_SOAK tools/sanitize.sh daemon ;;
     sanitize-units) step env -u HOLDFAST_SOAK tools/sanitize.sh units ;;
     operating)
-      integration monitoring/test_page.py --timed
+      step env HOLDFAST_QUIET_MACHINE=1 "${pytest[@]}" tests/integration/monitoring/test_page.py
       integration monitoring/alert_rules.py --prometheus
       step python3 tests/soak/alerts.py rules "$chaos"
       step python3 tests/soak/alerts.py load "$daemon" 12
-      step python3 tests/package/test_one_command.py "$build"
-      step python3 tests/package/test_unattended.py "$build"
-      step python3 tests/package/test_installed.py "$build" ;;
+      step "${pytest[@]}" tests/package/test_one_command.py
+      step "${pytest[@]}" tests/package/test_unattended.py
+      step "${pytest[@]}" tests/package/test_installed.py ;;
     pairs)
       step python3 tests/soak/pairs.py "$daemon" "$cli"
       integration pairs/standby_kills.py --kills 1000 --seed "$seed" ;;
     operators) integration recovery/operator_model.py "$cli" "$seed" --count 200 --jobs 6 ;;
     services)
       step python3 tests/chaos/service_copies.py "$daemon" "$cli" --rounds 34 --seed "$seed"
-      step python3 tests/package/test_services.py "$build" ;;
-    patroni) step python3 tests/clients/test_patroni.py "$daemon" "$cli" ;;
+      step "${pytest[@]}" tests/package/test_services.py ;;
+    patroni) step "${pytest[@]}" tests/clients/test_patroni.py ;;
     exhaustion) step python3 tests/soak/exhaustion.py "$daemon" "$cli" ;;
     job-history) integration api/job_history.py "$cli" ;;
     liveness) step "$chaos" run --simulate --seed "$((seed * 1000))" --seeds 500 tests/chaos/simulated/liveness.chaos ;;

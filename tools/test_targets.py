@@ -29,13 +29,9 @@ def main(folder, suites):
     root = pathlib.Path(folder).resolve()
     if suites[0] == "--without":
         return print("\n".join(sorted(targets_without(root, set(suites[1:])))))
-    built = {str(pathlib.Path(name)) for target in introspect(root, "--targets") for name in target["filename"]}
-    targets = set()
-    for test in introspect(root, "--tests"):
-        if {suite.split(":")[-1] for suite in test["suite"]} & set(suites):
-            words = {str(root / word) for word in test["cmd"]}  # an absolute word stays as it is
-            targets |= {str(pathlib.Path(word).relative_to(root)) for word in words & built}
-    print("\n".join(sorted(targets)))
+    files = {target["id"]: target["filename"][0] for target in introspect(root, "--targets")}
+    tests = [test for test in introspect(root, "--tests") if {suite.split(":")[-1] for suite in test["suite"]} & set(suites)]
+    print("\n".join(sorted({str(pathlib.Path(files[target]).relative_to(root)) for test in tests for target in test["depends"]})))
 
 
 if __name__ == "__main__":

@@ -1,9 +1,4 @@
-#!/usr/bin/env python3
-"""Tests the simulation itself: runs repeat exactly, each fault has its effect, and planted bugs are found.
-
-usage: simulation.py HOLDFAST_CHAOS [TEST...]
-"""
-
+"""Tests the simulation itself: runs repeat exactly, each fault has its effect, and planted bugs are found."""
 import concurrent.futures
 import datetime
 import hashlib
@@ -12,14 +7,15 @@ import pathlib
 import re
 import shlex
 import subprocess
-import sys
 import tempfile
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "harness"))
-import _paths  # noqa: E402, F401
-from cluster_tools import expect, run_tests  # noqa: E402
-from harness import SKIP, skip  # noqa: E402
-from timing import figure, sized  # noqa: E402
+import pytest
+
+from cluster_tools import expect
+from harness import SKIP, skip
+from timing import figure, sized
+
+pytestmark = pytest.mark.heavy
 
 HERE = pathlib.Path(__file__).resolve().parent
 CLIENTS = "workload clients 2 keys 2 rate 20 put 1 get 1\n"
@@ -67,40 +63,40 @@ def simulate(tool, scenario, seed=1, **options):
     return Run([tool, "run", "--simulate", "--seed", str(seed), scenario], **options)
 
 
-def repeats(tool):
+def test_repeats(holdfast_chaos):
     """The runs compete with each other for the processors, and differ in their surroundings."""
     scenario = re.sub(r"swarm for \S+", sized("swarm for 4s", "swarm for 12s"), statements_of("administration"))
 
     def run(number):
-        return simulate(tool, scenario, env={**os.environ, "TZ": f"UTC+{number % 12}", "PADDING": "x" * 100 * number})
+        return simulate(holdfast_chaos, scenario, env={**os.environ, "TZ": f"UTC+{number % 12}", "PADDING": "x" * 100 * number})
 
     with concurrent.futures.ThreadPoolExecutor(2 * os.cpu_count()) as pool:
         first, *others = [one.passed().digests() for one in pool.map(run, range(sized(3, 20)))]
     expect(all(other == first for other in others), f"{sum(other != first for other in others)} runs differ from the first")
 
 
-def replays_a_failure(tool):
+def test_replays_a_failure(holdfast_chaos):
     scenario = "cluster disk small 64MiB\n" + CLIENTS + "wait 500ms\nexpect acknowledged at-least 100000\n"
-    failed = simulate(tool, scenario, seed=7)
+    failed = simulate(holdfast_chaos, scenario, seed=7)
     expect(failed.status == 1, failed.output)
     again = Run(shlex.split(re.search(r"repeat: (.*)", failed.output)[1]), cwd="/")
     expect(again.status == 1 and again.digests() == failed.digests(), again.output)
     expect(re.search(r"schedule .*", again.output)[0] in (failed.folder / "summary.txt").read_text(), "the digests are not kept")
-    other = simulate(tool, scenario, seed=8)
+    other = simulate(holdfast_chaos, scenario, seed=8)
     expect(all(other.digests()[name] != failed.digests()[name] for name in ("history", "n1/wal/log.0")), "the seed has no effect")
 
 
-def refuses(tool):
+def test_refuses(holdfast_chaos):
     for scenario, reason in [("cluster place namespaces address virtual\n", "virtual IP"),
                              ("cluster place namespaces\nreorder 5% at 1\n", "'reorder'"),
                              ("freeze 1\n", "'freeze'")]:
-        run = simulate(tool, scenario)
+        run = simulate(holdfast_chaos, scenario)
         expect(run.status == SKIP and "cannot be simulated" in run.output and reason in run.output, run.output)
 
 
-def faults_take_effect(tool):
+def test_faults_take_effect(holdfast_chaos):
     def run(steps):
-        return simulate(tool, f"cluster members 2\n{CLIENTS}patience 10s\nwait 1s\n{steps}").passed()
+        return simulate(holdfast_chaos, f"cluster members 2\n{CLIENTS}patience 10s\nwait 1s\n{steps}").passed()
 
     expect(run("wait 1s\n").slowest_request_ms() < 100, "requests are slow without a fault")
     for fault in ("slow-disk all by 300ms", "delay all by 150ms", "repeat 20\nstall all by 300ms\nwait 20ms\nend",
@@ -117,48 +113,44 @@ def faults_take_effect(tool):
     expect(3500 < (second - first).total_seconds() < 3700, f"the clocks show {first} and {second}")
 
 
-def slow_disks(tool):
+def test_slow_disks(holdfast_chaos):
     """A simulated sync takes exactly its delay, whereas a real one adds its own time to the 60 ms."""
-    compacting = simulate(tool, statements_of("../a-slow-disk-compacts").replace("by 60ms", "by 75ms")).passed()
+    compacting = simulate(holdfast_chaos, statements_of("../a-slow-disk-compacts").replace("by 60ms", "by 75ms")).passed()
     expect(compacting.log(1).count("event=snapshot_written") >= 8, "too few compactions")
-    slow = simulate(tool, "set clients 2 rate 2\npatience 60s\nwait 2s\nslow-disk all by 4s\nwait for settled within 90s\n").passed()
+    slow = simulate(holdfast_chaos,
+                    "set clients 2 rate 2\npatience 60s\nwait 2s\nslow-disk all by 4s\nwait for settled within 90s\n").passed()
     expect(slow.slowest_request_ms() > 5000, slow.output)
 
 
-def liveness_keeps_faults(tool):
+def test_liveness_keeps_faults(holdfast_chaos):
     """Member 1 stays isolated. The phase does not repair actors, so a suspended one makes it fail."""
-    run = simulate(tool, "isolate all\nisolate 1\nliveness within 10s\n").passed()
+    run = simulate(holdfast_chaos, "isolate all\nisolate 1\nliveness within 10s\n").passed()
     expect("members 2,3 serve every port" in run.output and "skip no-500, really-done: no 'admin'" in run.output, run.output)
     expect("now=leader term=3" in run.log(2) + run.log(3), "the isolated member kept the role")
     for actor in ("boot", "etcd"):
-        run = simulate(tool, f"cluster members 1\nactor suspend {actor} at 1\nliveness within 1s\n")
+        run = simulate(holdfast_chaos, f"cluster members 1\nactor suspend {actor} at 1\nliveness within 1s\n")
         expect(run.status == 1 and "BAD  liveness" in run.output and f"{actor} port" in run.output, run.output)
         expect(f'"Actor":"{actor}"' in (run.folder / "inspection-end-1.json").read_text(), "the failed run kept no inspection")
 
 
-def finds_planted_bugs(tool):
+def test_finds_planted_bugs(holdfast_chaos):
     """In the log, the replay of reads and the file transfer. The scenario is not made for any of them."""
     general = statements_of("faults")
     for bug, checker in [("skip-fsync", "no-lost-write"), ("stale-read", "linearizable"), ("skip-file-sync", "whole-files")]:
         scenario = re.sub(r"^cluster .*", rf"\g<0> unsafe {bug}", general, flags=re.M) + f"expect violation of {checker}\n"
-        seed = next((seed for seed in range(1, 201) if simulate(tool, scenario, seed).status == 0), None)
+        seed = next((seed for seed in range(1, 201) if simulate(holdfast_chaos, scenario, seed).status == 0), None)
         expect(seed, f"200 seeds do not reveal {bug}")
         figure(f"seeds until {bug} is found", seed, at_most=200, unit="seeds")
 
 
-def etcd_across_snapshots(tool):
-    run = simulate(tool, HERE / "simulated/etcd-snapshots.chaos").passed()
+def test_etcd_across_snapshots(holdfast_chaos):
+    run = simulate(holdfast_chaos, HERE / "simulated/etcd-snapshots.chaos").passed()
     installs = sum(run.log(member).count("event=snapshot_receiving") for member in (1, 2, 3))
     expect(installs >= 2, f"only {installs} snapshots were sent")
 
 
-def finds_planted_etcd_bugs(tool):
+def test_finds_planted_etcd_bugs(holdfast_chaos):
     """Each scenario names the checker that must fail."""
     for name in ("a-stale-etcd-read", "an-early-expiry", "a-lost-event"):
-        runs = (simulate(tool, HERE / f"must-fail-{name}.chaos", seed) for seed in range(1, 6))
+        runs = (simulate(holdfast_chaos, HERE / f"must-fail-{name}.chaos", seed) for seed in range(1, 6))
         expect(any(run.status == 0 for run in runs), f"5 seeds do not reveal {name}")
-
-
-if __name__ == "__main__":
-    run_tests([repeats, replays_a_failure, refuses, faults_take_effect, finds_planted_bugs, etcd_across_snapshots,
-               slow_disks, liveness_keeps_faults, finds_planted_etcd_bugs], os.path.abspath(sys.argv[1]), chosen=sys.argv[2:])

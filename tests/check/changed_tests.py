@@ -47,8 +47,8 @@ def main():
     root, build = (pathlib.Path(word).resolve() for word in sys.argv[1:])
     names = [test["name"] for test in introspect(build, "--tests")]
     assert len(names) == len(set(names)), "two tests have one name, so one cannot be selected alone"
-    scripts = {str((build / word).resolve()).removeprefix(f"{root}/") for test in introspect(build, "--tests") for word in test["cmd"]
-               if "holdfast:soak" not in test["suite"]}
+    scripts = {str((build / word.partition("::")[0]).resolve()).removeprefix(f"{root}/")
+               for test in introspect(build, "--tests") for word in test["cmd"] if "holdfast:soak" not in test["suite"]}
     for folder, areas in AREAS.items():
         assert (root / folder).is_dir(), f"test_areas.py names {folder}, which does not exist"
         for area in areas.split():

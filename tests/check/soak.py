@@ -50,7 +50,7 @@ def lay_out(root, source, scenarios, shorter):
     (root / "tests/chaos").mkdir(parents=True)
     for name in scenarios:
         (root / f"tests/chaos/{name}.chaos").touch()
-    script = re.sub(r"\$?SECONDS", "$(<clock)", (source / "tools/soak.sh").read_text())
+    script = re.sub(r"\$?SECONDS", "$(<clock)", (source / "tools/soak.sh").read_text()).replace("/usr/bin/python3", "python3")
     for name in shorter:
         script, found = re.subn(rf"^readonly {name}=\d+", f"readonly {name}=1", script, flags=re.M)
         assert found == 1, f"soak.sh: {name}"

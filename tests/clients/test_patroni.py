@@ -1,7 +1,4 @@
-#!/usr/bin/env python3
 """Patroni manages two PostgreSQL servers on three members, set up as in docs/operate/patroni.md. Needs root.
-
-    patroni.py HOLDFASTD HOLDFAST
 
 The loss of Holdfast's active member must not disturb PostgreSQL. The loss of the primary must promote the standby, with all committed rows.
 """
@@ -12,17 +9,20 @@ import json
 import os
 import pathlib
 import subprocess
-import sys
 import time
+
+import pytest
 
 from asking import same
 
-from cluster_tools import expect, quietly, run_tests, url_of
+from cluster_tools import expect, quietly, url_of
 from harness import Workplace, client_context, need_program, skip, wait_for
 from patroni_tools import ACCOUNT, ETCD_PORT, SETTINGS, Database, Session, documented
 from steady import STEADY_ACTIVE
 from timing import DEADLINE, figure
 from vip_rig import Rig, VipCluster, sh
+
+pytestmark = pytest.mark.root
 
 LOOP_WAIT = 10  # seconds; Patroni's default
 PERMISSION_DENIED = 7
@@ -96,7 +96,22 @@ def encoded(text):
     return base64.b64encode(text.encode()).decode()
 
 
-def set_up(site):
+@pytest.fixture(scope="module")
+def site(module_stack, holdfastd, holdfast):
+    need_program("patroni")
+    servers = sorted(pathlib.Path("/usr/lib/postgresql").glob("*/bin/postgres"))
+    if not servers:
+        skip("needs PostgreSQL")
+    rig = module_stack.enter_context(Rig())
+    place = module_stack.enter_context(Workplace(holdfastd))
+    place.path.chmod(0o755)
+    site = Site(rig, place, holdfast, servers[-1].parent)
+    for database in reversed(site.databases):
+        module_stack.callback(database.stop)
+    return site
+
+
+def test_set_up(site):
     site.cluster.form().settle()
     site.shell(documented("sh").replace("password patroni", "password patroni -"), typed=ACCOUNT["password"])
     for database in site.databases:
@@ -108,20 +123,23 @@ def set_up(site):
     site.session.value("CREATE TABLE rows (id serial PRIMARY KEY); SELECT 1")
 
 
-def account_is_limited(site):
+@pytest.mark.after("test_set_up")
+def test_account_is_limited(site):
     node = site.cluster.active()
     token = site.call(node, "auth/authenticate", ACCOUNT)["token"]
     for path in ("kv/range", "kv/put", "kv/deleterange"):
         same(site.call(node, path, {"key": encoded("/service/other/leader")}, token).get("code"), PERMISSION_DENIED)
 
 
-def active_member_is_killed(site):
+@pytest.mark.after("test_set_up")
+def test_active_member_is_killed(site):
     node = site.activate_member_of_primary()
     site.expect_undisturbed(node.kill)
     node.start()
 
 
-def active_member_loses_power(site):
+@pytest.mark.after("test_set_up")
+def test_active_member_loses_power(site):
     """No connection is reset, so Patroni and the other members must wait for their timeouts."""
     node = site.activate_member_of_primary()
 
@@ -133,7 +151,8 @@ def active_member_loses_power(site):
     node.start()
 
 
-def primary_is_killed(site):
+@pytest.mark.after("test_set_up")
+def test_primary_is_killed(site):
     old, new = site.primary, site.standby
     timeline = old.get("/patroni")["timeline"]
     site.insert()
@@ -153,7 +172,8 @@ def primary_is_killed(site):
     wait_for(lambda: replica.rows() == site.committed, 10, "the former primary to have all rows")
 
 
-def majority_is_lost(site):
+@pytest.mark.after("test_primary_is_killed")
+def test_majority_is_lost(site):
     """Without a majority the lock cannot be renewed, so the primary must stop accepting writes."""
     lost = site.cluster.nodes[:2]
     for node in lost:
@@ -166,23 +186,3 @@ def majority_is_lost(site):
     site.wait_for_replication()
     site.session = Session(site.databases)
     same(site.session.rows(), site.committed)
-
-
-def main():
-    need_program("patroni")
-    servers = sorted(pathlib.Path("/usr/lib/postgresql").glob("*/bin/postgres"))
-    if not servers:
-        skip("needs PostgreSQL")
-    with Rig() as rig, Workplace(sys.argv[1]) as place:
-        place.path.chmod(0o755)
-        site = Site(rig, place, sys.argv[2], servers[-1].parent)
-        try:
-            run_tests([set_up, account_is_limited, active_member_is_killed, active_member_loses_power, primary_is_killed, majority_is_lost],
-                      site)
-        finally:
-            for database in site.databases:
-                database.stop()
-
-
-if __name__ == "__main__":
-    main()

@@ -5,7 +5,6 @@ import os
 import pathlib
 import subprocess
 import tempfile
-import time
 
 from harness import PASSWORD, USER, wait_for
 from timing import DEADLINE
@@ -21,14 +20,6 @@ def select_tests(tests, chosen):
     known = [test.__name__ for test in tests]
     expect(set(chosen) <= set(known), f"unknown tests {sorted(set(chosen) - set(known))}; choose from {known}")
     return [test for test in tests if not chosen or test.__name__ in chosen]
-
-
-def run_tests(tests, *given, chosen=()):
-    """Calls each test with what is given, and prints how long it took. With `chosen`, only those of these names."""
-    for test in select_tests(tests, chosen):
-        began = time.monotonic()
-        test(*given)
-        print(f"{test.__name__}: {time.monotonic() - began:.1f} s", flush=True)
 
 
 class Cli:

@@ -6,8 +6,8 @@ import signal
 import threading
 import time
 
-from cluster_tools import expect, file_hash, own_id, quietly, run_tests, select_tests, url_of
-from harness import Workplace, wait_for
+from cluster_tools import expect, file_hash, own_id, quietly, url_of
+from harness import wait_for
 from timing import DEADLINE
 from websocket_client import WebSocket
 from workload import Writers
@@ -15,13 +15,6 @@ from workload import Writers
 TOKEN = "a token that both nodes of the pair know"
 NOWHERE = "https://127.0.0.1:1/"  # keeps a first node from probing the balancer's address, which is not on this host
 LIMIT = 60  # seconds for whatever a pair does by itself
-
-
-def run_apart(tests, daemon, *given, chosen=()):
-    """Each test has a workplace of its own, so that no nodes of an earlier one work beside it."""
-    for test in select_tests(tests, chosen):
-        with Workplace(daemon) as place:
-            run_tests([test], place, *given)
 
 
 def options(first=None, extra=()):

@@ -1,17 +1,12 @@
 """Servers that have the packages and a real systemd."""
-import contextlib
 import pathlib
-import signal
-import sys
 import tempfile
 
 from hosts import ENVIRONMENT, HERE, Host, fresh_root, output_of
 
 # isort: split
-from cluster_tools import run_tests, select_tests
-from harness import need_program, need_root
+from harness import need_program
 from setup_site import Server, Site
-from site_setup import TESTS
 from vip_rig import Rig
 
 ROOT = HERE.parents[1]
@@ -46,20 +41,16 @@ class SystemdServer(Server):
         return f"/etc/{name}"
 
 
-def main(tests=TESTS, server=SystemdServer, more_packages="", usage=__doc__):
-    if len(sys.argv) < 2:
-        sys.exit(usage)
-    build = pathlib.Path(sys.argv[1]).resolve()
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))  # ends the hosts too
-    need_root()
+def system_with_packages(build, cache, more_packages=""):
     need_program("mmdebstrap")
     with tempfile.TemporaryDirectory() as packages:
         output_of([ROOT / "tools/package.sh", "--from", build, f"{packages}/1"])
         pathlib.Path(packages).chmod(0o755)
-        base = fresh_root(ROOT / "build/package-root", packages, more_packages)
-    for test in select_tests(tests, sys.argv[2:]):
-        with contextlib.ExitStack() as stack:
-            folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="holdfast-package-")))
-            rig = stack.enter_context(Rig())
-            hosts = [stack.enter_context(Host(rig, k, base, folder)) for k in (1, 2, 3)]
-            run_tests([test], Site(rig, [server(rig, host) for host in hosts], build / "tools/holdfast/holdfast", folder))
+        return fresh_root(pathlib.Path(cache).resolve(), packages, more_packages)
+
+
+def systemd_site(stack, base, holdfast, server):
+    folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="holdfast-package-")))
+    rig = stack.enter_context(Rig())
+    hosts = [stack.enter_context(Host(rig, k, base, folder)) for k in (1, 2, 3)]
+    return Site(rig, [server(rig, host) for host in hosts], holdfast, folder)

@@ -1,10 +1,7 @@
-#!/usr/bin/env python3
 """Runs the container image's tree with the settings of the shipped Compose file, in namespaces and without an engine. Needs root.
 
-    container.py DAEMON CLI       makes the image from these programs
-    container.py IMAGE.tar
+The image is made from the build's programs, unless --image names one.
 """
-import ctypes
 import hashlib
 import json
 import os
@@ -16,15 +13,16 @@ import subprocess
 import sys
 import tarfile
 
+import pytest
 import yaml
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
-import _paths  # noqa: E402, F401
-from cluster_tools import expect, run_tests  # noqa: E402
-from harness import USER, Workplace, wait_for  # noqa: E402
-from setup_site import GATE_OPTIONS  # noqa: E402
-from timing import DEADLINE  # noqa: E402
-from vip_rig import Rig, sh  # noqa: E402
+from cluster_tools import expect
+from harness import USER, Workplace, wait_for
+from setup_site import GATE_OPTIONS
+from timing import DEADLINE
+from vip_rig import Rig, sh
+
+pytestmark = [pytest.mark.heavy, pytest.mark.root]
 
 PACKAGE = pathlib.Path(__file__).resolve().parents[2] / "tools/package"
 COMPOSE = yaml.safe_load((PACKAGE / "deploy/compose.yaml").read_text())
@@ -32,7 +30,7 @@ SECRETS = {"cluster-secret": "the-secret-of-three-containers", "admin-password":
 # A setting that this test does not apply would go untested. The first four concern only an engine.
 APPLIED = {"pull_policy", "restart", "stop_grace_period", "ports", "image", "read_only", "cap_drop", "security_opt", "tmpfs", "secrets",
            "networks", "environment", "healthcheck", "hostname", "volumes"}
-PR_CAPBSET_DROP, PR_SET_NO_NEW_PRIVS = 24, 38
+ENTER = pathlib.Path(__file__).with_name("enter_container.py")
 
 
 def make_image(daemon, cli, folder):
@@ -60,22 +58,6 @@ def unpack(image, root):
         return entry["annotations"]["org.opencontainers.image.ref.name"], json.loads(blob(manifest["config"]))["config"]
 
 
-def enter(root, user, directory, command):
-    """The last step of a runtime: it has no capability and cannot gain one."""
-    libc = ctypes.CDLL(None)
-    os.chroot(root)
-    os.chdir(directory)
-    for capability in range(64):
-        libc.prctl(PR_CAPBSET_DROP, capability, 0, 0, 0)
-    libc.prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0)
-    uid, gid = map(int, user.split(":"))
-    os.setgroups([])
-    os.setgid(gid)
-    os.setuid(uid)
-    for folder in os.environ["PATH"].split(":"):
-        os.execv(os.path.join(folder, command[0]), command)
-
-
 class Container:
     def __init__(self, project, k, name, service):
         expect(set(service) <= APPLIED, f"settings that are not applied: {set(service) - APPLIED}")
@@ -90,7 +72,7 @@ class Container:
     def command(self, words):
         config = self.project.config
         variables = dict(line.split("=", 1) for line in config["Env"]) | self.service["environment"] | GATE_OPTIONS
-        return ["env", "-i", *map("=".join, variables.items()), sys.executable, __file__, "--enter", self.project.root, config["User"],
+        return ["env", "-i", *map("=".join, variables.items()), sys.executable, ENTER, self.project.root, config["User"],
                 config["WorkingDir"], *words]
 
     def start(self, entrypoint=(), mounts=()):
@@ -161,7 +143,16 @@ class Project:
                   f"-u '{USER}:{SECRETS['admin-password']}' https://{host}:8092/api/v3/{arguments}")
 
 
-def forms_unprivileged(project):
+@pytest.fixture(scope="module")
+def project(request, module_stack):
+    os.umask(0o022)
+    rig = module_stack.enter_context(Rig())
+    place = module_stack.enter_context(Workplace(None))
+    image = request.config.getoption("image") or make_image(*map(request.getfixturevalue, ("holdfastd", "holdfast")), place.path)
+    return Project(rig, place, image)
+
+
+def test_forms_unprivileged(project):
     for one in reversed(project.containers):
         one.start()
     project.wait_healthy()
@@ -182,7 +173,8 @@ def expect_all_data(project):
             expect(project.curl(one.name, one, f"files/{writer.name}") == pathlib.Path(__file__).read_text(), "a file differs")
 
 
-def returns_with_other_addresses(project):
+@pytest.mark.after("test_forms_unprivileged")
+def test_returns_with_other_addresses(project):
     """As after `docker compose down` and `up`."""
     for one in project.containers:
         expect(one.stop() == 0, f"{one.name} did not stop in order")
@@ -198,7 +190,8 @@ def returns_with_other_addresses(project):
     expect_all_data(project)
 
 
-def replaces_a_lost_volume(project):
+@pytest.mark.after("test_forms_unprivileged")
+def test_replaces_a_lost_volume(project):
     lost = project.containers[0]
     lost.stop(signal.SIGKILL)
     shutil.rmtree(lost.volume)
@@ -207,7 +200,8 @@ def replaces_a_lost_volume(project):
     expect_all_data(project)
 
 
-def restores_into_a_volume(project):
+@pytest.mark.after("test_forms_unprivileged")
+def test_restores_into_a_volume(project):
     source, restoring = project.containers[:2]
     source.ask("backup key /tmp/recovery.key")
     source.ask("backup run /tmp/backup --once")
@@ -223,16 +217,3 @@ def restores_into_a_volume(project):
         one.start()
     project.wait_healthy()
     expect_all_data(project)
-
-
-def main():
-    if sys.argv[1] == "--enter":
-        enter(*sys.argv[2:5], sys.argv[5:])
-    os.umask(0o022)
-    with Rig() as rig, Workplace(None) as place:
-        project = Project(rig, place, make_image(*sys.argv[1:], place.path) if len(sys.argv) == 3 else sys.argv[1])
-        run_tests([forms_unprivileged, returns_with_other_addresses, replaces_a_lost_volume, restores_into_a_volume], project)
-
-
-if __name__ == "__main__":
-    main()

@@ -1,31 +1,29 @@
-#!/usr/bin/env python3
 """The Debian packages on three fresh servers with a real systemd: from `apt install` to `apt purge`. Needs root and a mirror.
 
-    installed.py BUILD [--rounds N] [--cache FOLDER] [PART…]
-
-BUILD is a Meson build with daemon, CLI and chaos runner. --rounds is how often the holder of the address meets each fault.
-The minimal system is made once, in --cache (0.3 GB). Without PART all run.
+--build needs the daemon, the CLI and chaos runner. --rounds is how often the holder of the address meets each fault.
+The minimal system is made once, in --package-root (0.3 GB).
 Requirements: CFG-01, B-09, B-10, C-21, C-31, VER-05.
 """
-import argparse
 import contextlib
 import io
 import pathlib
 import re
-import signal
 import statistics
-import sys
 import tarfile
 import tempfile
 import time
 import urllib.request
 
+import pytest
+
 from hosts import HERE, LIBSSL, Host, fresh_root, output_of  # first: it says where the others are
 from cluster_harness import TRANSPORT
-from cluster_tools import expect, run_tests
-from harness import PASSWORD, USER, Client, need_program, need_root, wait_for
+from cluster_tools import expect
+from harness import PASSWORD, USER, Client, need_program, wait_for
 from timing import DEADLINE, figure
 from vip_rig import Rig, Watch
+
+pytestmark = pytest.mark.root
 
 ROOT = HERE.parents[1]
 SCRIPT = "/usr/local/sbin/address"
@@ -83,7 +81,21 @@ def listens_on(host):
     return host.run("ss -Hltn 'sport = 8092'").split()[3]
 
 
-def from_apt_to_a_fail_over(site):
+@pytest.fixture(scope="module")
+def site(pytestconfig, module_stack, build):
+    for program in ("mmdebstrap", "lintian", "dh"):
+        need_program(program)
+    folder = pathlib.Path(module_stack.enter_context(tempfile.TemporaryDirectory(prefix="holdfast-package-")))
+    packages = make_packages(build, folder / "packages")
+    base = fresh_root(pathlib.Path(pytestconfig.getoption("package_root")).resolve(), folder / "packages")
+    rig = module_stack.enter_context(Rig())
+    hosts = [module_stack.enter_context(Host(rig, k, base, folder)) for k in (1, 2, 3)]
+    for host in hosts:
+        host.wait_booted()
+    return Site(rig, hosts, packages, folder, pytestconfig.getoption("rounds") or 20)
+
+
+def test_from_apt_to_a_fail_over(site):
     began = time.monotonic()
     for host in site.hosts:
         host.run(f"{APT} install /srv/packages/1/holdfastd_*.deb /srv/packages/1/holdfast_*.deb")
@@ -102,11 +114,12 @@ def from_apt_to_a_fail_over(site):
     expect(host.unit("ActiveState", "holdfast-backup.timer") == "inactive", "the backup timer runs")
 
 
-def lintian(site):
+def test_lintian(site):
     print(output_of(["lintian", "--allow-root", "--fail-on", "error", *site.packages]), end="")
 
 
-def sandbox(site):
+@pytest.mark.after("test_from_apt_to_a_fail_over")
+def test_sandbox(site):
     """From here on a call that the unit's filter refuses kills its process, so that `no_call_was_refused` finds it."""
     exposure = float(re.search(r"exposure level for \S+ ([\d.]+)", site.hosts[0].run("systemd-analyze security holdfastd")).group(1))
     print(f"systemd-analyze security: {exposure}")
@@ -154,7 +167,8 @@ def meet(site, watch, name):
     return taken - began
 
 
-def faults_of_the_holder(site):
+@pytest.mark.after("test_from_apt_to_a_fail_over")
+def test_faults_of_the_holder(site):
     watch = Watch(site.rig, site.folder / f"holders-{time.monotonic()}")
     try:
         for name in FAULTS:
@@ -164,7 +178,8 @@ def faults_of_the_holder(site):
         watch.stop()
 
 
-def upgrade_restarts_nothing(site):
+@pytest.mark.after("test_from_apt_to_a_fail_over")
+def test_upgrade_restarts_nothing(site):
     host = site.holder()
     before = host.processes()
     host.write("/etc/needrestart/conf.d/automatic.conf", "$nrconf{restart} = 'a';\n")
@@ -178,7 +193,8 @@ def upgrade_restarts_nothing(site):
     expect(f"RS_STATIC_IP={host.address}" in host.run("cat /etc/default/holdfast"), "the upgrade replaced the operator's settings")
 
 
-def upgrade_rolls(site):
+@pytest.mark.after("test_from_apt_to_a_fail_over")
+def test_upgrade_rolls(site):
     for host in site.hosts:
         host.run(f"{APT} install --reinstall /srv/packages/2/holdfastd_*.deb /srv/packages/2/holdfast_*.deb; systemctl reset-failed holdfastd")
     before = [host.unit("MainPID") for host in site.hosts]
@@ -187,7 +203,8 @@ def upgrade_rolls(site):
     site.write()
 
 
-def one_member_makes_the_backup(site):
+@pytest.mark.after("test_from_apt_to_a_fail_over")
+def test_one_member_makes_the_backup(site):
     for host in site.hosts:
         host.write("/etc/holdfast/backup.d/note", '#!/bin/sh\necho "$1" >>/var/cache/holdfast/noted\n', "755")
         host.run("systemctl enable --now holdfast-backup.timer")
@@ -225,7 +242,8 @@ def wipe(site):
         host.run("systemctl stop holdfastd; rm -rf /var/lib/dr-provision /root/.cache /var/cache/holdfast")
 
 
-def one_file_serves_all(site):
+@pytest.mark.after("test_from_apt_to_a_fail_over")
+def test_one_file_serves_all(site):
     """CFG-01. A cluster formed anew then does under the unit's filter what the other parts leave out."""
     wipe(site)
     for host in site.hosts:
@@ -254,7 +272,8 @@ def one_file_serves_all(site):
     holder.run("holdfast ha dissolve")
 
 
-def faults_with_a_script(site):
+@pytest.mark.after("test_from_apt_to_a_fail_over")
+def test_faults_with_a_script(site):
     """The cluster is formed anew, with the script that dr-provision's manual prints."""
     script = re.search(r'chapters_example = R"\((.*?)\)";', (ROOT / "tests/unit/vip/script_rights_test.cpp").read_text(), re.S).group(1)
     wipe(site)
@@ -262,10 +281,11 @@ def faults_with_a_script(site):
         host.write(SCRIPT, script, "755")
         host.run("systemctl reset-failed holdfastd; systemctl start holdfastd")
     site.form(SCRIPT)
-    faults_of_the_holder(site)
+    test_faults_of_the_holder(site)
 
 
-def no_call_was_refused(site):
+@pytest.mark.after("test_sandbox")
+def test_no_call_was_refused(site):
     for host in site.hosts:
         found = host.run("journalctl -u holdfastd -o cat | grep -E 'status=31/SYS|signal[ =]31|Operation not permitted|Function not implemented'", check=False)
         expect(not found, f"{host.name}: {found}")
@@ -276,7 +296,8 @@ def left_behind(host):
     return [path for path in paths if not MAY_STAY.match(path)]
 
 
-def remove_and_purge(site):
+@pytest.mark.after("test_from_apt_to_a_fail_over")
+def test_remove_and_purge(site):
     member, other = site.hosts[:2]
     member.run(f"{APT} remove holdfastd")
     wait_for(lambda: not member.processes(), DEADLINE, "the end of the daemon", step=0.2)
@@ -291,36 +312,3 @@ def remove_and_purge(site):
     expect(not other.has("/var/lib/dr-provision") and not left_behind(other), f"purge of a node that stands alone left {left_behind(other)}")
     other.run(f"mkdir /var/lib/dr-provision; {APT} install /srv/packages/1/holdfastd_*.deb; {APT} purge holdfastd")
     expect(other.has("/var/lib/dr-provision"), "purge took a base root that was there before the package")
-
-
-PARTS = [lintian, sandbox, faults_of_the_holder, upgrade_restarts_nothing, upgrade_rolls, one_member_makes_the_backup,
-         one_file_serves_all, faults_with_a_script, no_call_was_refused, remove_and_purge]
-
-
-def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("build", type=pathlib.Path)
-    parser.add_argument("--rounds", type=int, default=20)
-    parser.add_argument("--cache", type=pathlib.Path, default=ROOT / "build/package-root")
-    parser.add_argument("parts", nargs="*", metavar="PART", help=", ".join(part.__name__ for part in PARTS))
-    given = parser.parse_intermixed_args()
-    expect(set(given.parts) <= {part.__name__ for part in PARTS}, f"no such part among {given.parts}")
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))  # ends the hosts too
-    need_root()
-    for program in ("mmdebstrap", "lintian", "dh"):
-        need_program(program)
-    with contextlib.ExitStack() as stack:
-        folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="holdfast-package-")))
-        packages = make_packages(given.build, folder / "packages")
-        base = fresh_root(given.cache.resolve(), folder / "packages")
-        rig = stack.enter_context(Rig())
-        hosts = [stack.enter_context(Host(rig, k, base, folder)) for k in (1, 2, 3)]
-        for host in hosts:
-            host.wait_booted()
-        site = Site(rig, hosts, packages, folder, given.rounds)
-        run_tests([from_apt_to_a_fail_over], site)
-        run_tests(PARTS, site, chosen=given.parts)
-
-
-if __name__ == "__main__":
-    main()

@@ -1,16 +1,15 @@
 """The scenarios of tests/integration/services/test_examples.py with the packages and holdfast-run@.service under a real systemd.
-
-    services.py BUILD [TEST...]
 """
-import functools
 import pathlib
 
-from one_command_tools import SystemdServer, main
+import pytest
 
-# isort: split
-from examples_tools import TESTS
+from examples_tools import dhcp, proxy
+from one_command_tools import SystemdServer, system_with_packages, systemd_site
 from real_programs import database_and_application
 from service_site import ServiceServer
+
+pytestmark = pytest.mark.root
 
 PACKAGES = {"dhcp": "dnsmasq-base ipxe", "lb": "haproxy", "http": "nginx", "db": "postgresql"}
 
@@ -33,16 +32,15 @@ class SystemdServices(SystemdServer, ServiceServer):
         self.ask(f"services enable {name}")
 
 
-def on_a_cluster(test):
-    @functools.wraps(test)
-    def run(site):
-        site.form()
-        test(site)
-        host = site.holder().host
-        host.run("apt-get -y -q purge holdfastd; ! pgrep -x 'holdfast|dnsmasq|haproxy|nginx|postgres' && test ! -e /var/lib/holdfast-run")
-    return run
+@pytest.fixture(scope="session")
+def base(pytestconfig, build):
+    return system_with_packages(build, pytestconfig.getoption("package_root"), " ".join([*PACKAGES.values(), "busybox"]))
 
 
-if __name__ == "__main__":
-    main([on_a_cluster(test) for test in (*TESTS, database_and_application)], SystemdServices, " ".join([*PACKAGES.values(), "busybox"]),
-         __doc__)
+@pytest.mark.parametrize("scenario", [proxy, dhcp, database_and_application])
+def test_scenario(stack, base, holdfast, scenario):
+    site = systemd_site(stack, base, holdfast, SystemdServices)
+    site.form()
+    scenario(site)
+    host = site.holder().host
+    host.run("apt-get -y -q purge holdfastd; ! pgrep -x 'holdfast|dnsmasq|haproxy|nginx|postgres' && test ! -e /var/lib/holdfast-run")

@@ -1,30 +1,28 @@
-#!/usr/bin/env python3
 """Three systemd hosts get the shipped cloud-init example and no command. curl and Patroni keep one trust file through a replaced host,
 the loss of all hosts and a restore, and the backup timer continues.
 
-    unattended.py BUILD
-
-BUILD is as for test_installed.py. Needs root, a mirror, Patroni and PostgreSQL.
+--build is as for test_installed.py. Needs root, a mirror, Patroni and PostgreSQL.
 """
 import contextlib
 import pathlib
 import shutil
-import signal
 import sys
 import tempfile
 import types
 
+import pytest
 import yaml
 from hosts import HERE, Host, fresh_root, output_of
 
 # isort: split
-from cluster_tools import expect, quietly, run_tests
-from harness import USER, need_program, need_root, wait_for
-from host_tools import isolate_mounts
+from cluster_tools import expect, quietly
+from harness import USER, need_program, wait_for
 from vip_rig import Rig, sh
 
 sys.path.insert(0, str(HERE.parent / "clients"))
 import patroni_tools as patroni  # noqa: E402
+
+pytestmark = pytest.mark.root
 
 ROOT = HERE.parents[1]
 PASSWORD = "the password of the site"
@@ -105,7 +103,25 @@ def inside(host, path):
     return f"/proc/{host.init}/root{path}"
 
 
-def forms_without_a_command(site):
+@pytest.fixture(scope="session")
+def base(pytestconfig, build):
+    need_program("mmdebstrap")
+    need_program("patroni")
+    with tempfile.TemporaryDirectory() as packages:
+        output_of([ROOT / "tools/package.sh", "--from", build, f"{packages}/1"])
+        pathlib.Path(packages).chmod(0o755)
+        base = fresh_root(pathlib.Path(pytestconfig.getoption("package_root")).resolve(), packages)
+        image, = pathlib.Path(packages).glob("1/*.image.tar")
+        output_of([sys.executable, "-m", "pytest", HERE / "test_container.py", f"--image={image}"])
+    return base
+
+
+@pytest.fixture(scope="module")
+def site(base, own_mounts, module_stack):
+    return Site(module_stack, base)
+
+
+def test_forms_without_a_command(site):
     for k in (3, 1, 2):
         site.provision(k)
     site.wait_whole()
@@ -118,7 +134,8 @@ def forms_without_a_command(site):
     site.expect_clients_work()
 
 
-def host_is_replaced(site):
+@pytest.mark.after("test_forms_without_a_command")
+def test_host_is_replaced(site):
     k, = site.rig.holders()
     site.destroy(k)
     site.provision(k)
@@ -126,7 +143,8 @@ def host_is_replaced(site):
     site.expect_clients_work()
 
 
-def all_hosts_are_lost_and_restored(site):
+@pytest.mark.after("test_forms_without_a_command")
+def test_all_hosts_are_lost_and_restored(site):
     host = site.wait_for_backup()
     host.run("systemctl stop holdfast-backup.timer; while systemctl is-active holdfast-backup | grep -q activating; do sleep 1; done")
     sh(f"cp -a {inside(host, '/var/backups/holdfast')} {site.folder}/backup")
@@ -147,29 +165,9 @@ def all_hosts_are_lost_and_restored(site):
     site.expect_clients_work()
 
 
-def timer_continues(site):
+@pytest.mark.after("test_all_hosts_are_lost_and_restored")
+def test_timer_continues(site):
     host = site.wait_for_backup()
     host.wait_until("holdfast backup verify /var/backups/holdfast")
     for host in site.hosts.values():
         host.wait_until("holdfast status")
-
-
-def main():
-    if len(sys.argv) != 2:
-        sys.exit(__doc__)
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))  # ends the hosts too
-    need_root()
-    need_program("mmdebstrap")
-    need_program("patroni")
-    with tempfile.TemporaryDirectory() as packages:
-        output_of([ROOT / "tools/package.sh", "--from", pathlib.Path(sys.argv[1]).resolve(), f"{packages}/1"])
-        pathlib.Path(packages).chmod(0o755)
-        base = fresh_root(ROOT / "build/package-root", packages)
-        output_of([sys.executable, HERE / "test_container.py", *pathlib.Path(packages).glob("1/*.image.tar")])
-    isolate_mounts()
-    with contextlib.ExitStack() as stack:
-        run_tests([forms_without_a_command, host_is_replaced, all_hosts_are_lost_and_restored, timer_continues], Site(stack, base))
-
-
-if __name__ == "__main__":
-    main()

@@ -10,19 +10,21 @@ test('templates stored without parsing', python, args: [files('old_templates.py'
 test('bootenvs stored without reading their ISOs', python, args: [files('old_bootenvs.py'), holdfastd_exe], suite: 'integration',
   timeout: 150)
 test('the comparison of releases finds planted differences', pytest, suite: 'check',
-  args: [pytest_args, files('planted_differences.py'), pytest_programs])
+  args: [pytest_args, files('planted_differences.py')], depends: [holdfastd_exe, holdfast_exe], env: pytest_env)
 
 # Soak only: the first test that needs an earlier release builds it.
 foreach t : [
   ['mixed cluster with 0.1.0', '../integration/upgrades/mixed_versions.py', []],
   ['every mix of three members with 0.1.0', '../integration/upgrades/mixed_versions.py', ['--every-mix', holdfast_exe]],
   ['the end of an upgrade from 0.1.0', '../integration/upgrades/version_gate.py', []],
-  ['mixed cluster, upgrade and pair with 0.2.0', 'test_mixed_releases.py', [holdfast_exe, '0.2.0']],
-  ['mixed cluster, upgrade and pair with 0.3.0', 'test_mixed_releases.py', [holdfast_exe, '0.3.0']],
-  ['mixed cluster, upgrade and pair with 0.4.0', 'test_mixed_releases.py', [holdfast_exe, '0.4.0']],
-  ['mixed cluster, upgrade and pair with 0.5.0', 'test_mixed_releases.py', [holdfast_exe, '0.5.0']],
-  ['a rolling upgrade on an idle machine', '../integration/upgrades/test_rolling_upgrade.py', [holdfast_exe, '--quiet-machine']],
 ]
   test(t[0], python, args: [files(t[1]), holdfastd_exe, t[2]], suite: ['integration', 'soak', 'upgrades'], timeout: 600,
     is_parallel: false)
 endforeach
+foreach release : ['0.2.0', '0.3.0', '0.4.0', '0.5.0']
+  test('mixed cluster, upgrade and pair with ' + release, pytest, args: [pytest_args, files('test_mixed_releases.py'), '-k', release],
+    depends: pytest_programs, env: pytest_env, suite: ['integration', 'soak', 'upgrades'], timeout: 600, is_parallel: false)
+endforeach
+test('a rolling upgrade on an idle machine', pytest, args: [pytest_args, files('../integration/upgrades/test_rolling_upgrade.py')],
+  depends: pytest_programs, env: pytest_env + {'HOLDFAST_QUIET_MACHINE': '1'}, suite: ['integration', 'soak', 'upgrades'], timeout: 600,
+  is_parallel: false)

@@ -1,16 +1,10 @@
-"""An earlier release beside this build (VER-01, VER-05): a mixed cluster, a rolling upgrade and downgrade under load, a mixed pair.
-
-usage: mixed_releases.py HOLDFASTD HOLDFAST RELEASE [TEST...]
-"""
+"""An earlier release beside this build (VER-01, VER-05): a mixed cluster, a rolling upgrade and downgrade under load, a mixed pair."""
 import os
-import pathlib
 import subprocess
-import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
+import pytest
 
-import _paths  # noqa: E402, F401
 import pair_tools
 from catch_up_tools import Load
 from cluster_harness import Cluster
@@ -59,7 +53,18 @@ def finish_upgrade(cli, node):
     expect(finished == {"Format": NEWEST_FORMAT}, f"another format: {finished}")
 
 
-def mixed_cluster(place, old, _):
+def releases(oldest_format=0, newest_format=NEWEST_FORMAT):
+    return [release for release, number in FORMATS.items() if oldest_format <= number <= newest_format]
+
+
+@pytest.fixture
+def old(request, holdfastd):
+    """The daemon of a release. -k 0.5.0 selects one."""
+    return last_release(holdfastd, request.param)
+
+
+@pytest.mark.parametrize("old", releases(), indirect=True)
+def test_mixed_cluster(place, old):
     """With each version active in turn: files, snapshots, failover, enrolment and removal."""
     mixed = Mixed(place, old, place.daemon, extra=["--log-limit", "128KiB"])
     cluster = mixed.cluster
@@ -73,7 +78,8 @@ def mixed_cluster(place, old, _):
     try_mix(mixed, Load(cluster, 20_000))
 
 
-def rolling(place, old, holdfast):
+@pytest.mark.parametrize("old", releases(), indirect=True)
+def test_rolling(place, old, holdfast):
     """Each member restarts once in each direction, no request fails, and the history is linearizable."""
     cluster = Cluster(place, extra=["--supervised", *STEADY_ACTIVE])
     services, cli = Services(cluster), Cli(holdfast, place.path / "home")
@@ -94,7 +100,8 @@ def rolling(place, old, holdfast):
             expect(all(health(node)["Version"] == reported_version(program) for node in cluster.nodes), "a member kept its version")
 
 
-def format_gate(place, old, holdfast):
+@pytest.mark.parametrize("old", releases(newest_format=2), indirect=True)
+def test_format_gate(place, old, holdfast):
     """What 0.2.0 cannot handle is refused until the upgrade is finished."""
     cluster, cli = Cluster(place, extra=STEADY_ACTIVE), Cli(holdfast, place.path / "home")
     for node in cluster.nodes:
@@ -121,7 +128,8 @@ def format_gate(place, old, holdfast):
     cluster.nodes[1].client().call("DELETE", "isos/linux.iso")
 
 
-def format_3_features(place, old, holdfast):
+@pytest.mark.parametrize("old", releases(oldest_format=3), indirect=True)
+def test_format_3_features(place, old, holdfast):
     """Keys and priorities work through a member of either version, whichever is active."""
     mixed, cli = Mixed(place, old, place.daemon, extra=STEADY_ACTIVE), Cli(holdfast, place.path / "home")
     cluster = mixed.cluster
@@ -139,7 +147,8 @@ def format_3_features(place, old, holdfast):
     cluster.wait_equal_files(20, "keys and priorities")
 
 
-def etcd_gate(place, old, holdfast):
+@pytest.mark.parametrize("old", releases(newest_format=3), indirect=True)
+def test_etcd_gate(place, old, holdfast):
     """etcd is refused beside an older member, which can return until the upgrade is finished, and not afterwards."""
     mixed, cli = Mixed(place, old, place.daemon, extra=STEADY_ACTIVE), Cli(holdfast, place.path / "home")
     cluster = mixed.cluster
@@ -171,7 +180,8 @@ def has_long_keys(old):
     return FORMATS[release_of(old)] >= 5
 
 
-def etcd_in_a_mixed_cluster(place, old, holdfast):
+@pytest.mark.parametrize("old", releases(oldest_format=4), indirect=True)
+def test_etcd_in_a_mixed_cluster(place, old, holdfast):
     """Writes and locks pass in both directions. Beside a release without long keys, those wait for the end of the upgrade."""
     mixed = Mixed(place, old, place.daemon, extra=STEADY_ACTIVE)
     older, newer = mixed.cluster.nodes
@@ -189,7 +199,8 @@ def etcd_in_a_mixed_cluster(place, old, holdfast):
     expect_long_keys(newer, allowed=True)
 
 
-def etcd_in_a_mixed_pair(place, old, _):
+@pytest.mark.parametrize("old", releases(oldest_format=4), indirect=True)
+def test_etcd_in_a_mixed_pair(place, old):
     active = place.node("new", extra=pair_tools.options())
     standby = place.node("old", extra=pair_tools.options(active))
     standby.daemon = old
@@ -203,7 +214,8 @@ def etcd_in_a_mixed_pair(place, old, _):
     expect_long_keys(active, allowed=True)
 
 
-def large_objects(place, old, holdfast):
+@pytest.mark.parametrize("old", releases(newest_format=3), indirect=True)
+def test_large_objects(place, old, holdfast):
     """An older member follows the updates of a large machine, because deltas wait for the end of the upgrade."""
     mixed, cli = Mixed(place, old, place.daemon, extra=STEADY_ACTIVE), Cli(holdfast, place.path / "home")
     cluster = mixed.cluster
@@ -221,7 +233,8 @@ def large_objects(place, old, holdfast):
     expect(logged_per_update(cluster.active(), "upgraded") < MACHINE_BYTES / 20, "no deltas after the upgrade")
 
 
-def grants(place, old, holdfast):
+@pytest.mark.parametrize("old", releases(oldest_format=4), indirect=True)
+def test_grants(place, old, holdfast):
     """What an administrator assigns or approves holds whichever release is active, and tokens stay valid."""
     mixed, cli = Mixed(place, old, place.daemon, extra=STEADY_ACTIVE), Cli(holdfast, place.path / "home")
     older, newer = mixed.cluster.nodes
@@ -247,7 +260,8 @@ def grants(place, old, holdfast):
         expect(("Token" in agent.call("POST", "jobs", {"Machine": key})) == (by != "machine"), f"{key}, assigned by: {by}")
 
 
-def mixed_pair(place, old, _):
+@pytest.mark.parametrize("old", releases(), indirect=True)
+def test_mixed_pair(place, old):
     """Each version follows the other, and takes over from it both in a switchover and after a crash."""
     strict = ["--ha-sync", "strict"]  # so no acknowledged write may be lost, however slow the standby is
     active = place.node("old", extra=pair_tools.options())
@@ -274,15 +288,3 @@ def mixed_pair(place, old, _):
     lost = set(writers.written) - pair_tools.names_on(active)
     expect(not lost, f"acknowledged writes were lost: {sorted(lost)[:5]}")
     pair_tools.wait_equal_logs(active, standby)
-
-
-def main():
-    daemon, holdfast = map(os.path.abspath, sys.argv[1:3])
-    release = sys.argv[3]
-    tests = [mixed_cluster, rolling, format_gate if FORMATS[release] < 3 else format_3_features, mixed_pair]
-    tests += [etcd_gate, large_objects] if FORMATS[release] < 4 else [grants, etcd_in_a_mixed_cluster, etcd_in_a_mixed_pair]
-    pair_tools.run_apart(tests, daemon, last_release(daemon, release), holdfast, chosen=sys.argv[4:])
-
-
-if __name__ == "__main__":
-    main()

@@ -23,23 +23,26 @@ def runs(sanitized, plain):
     daemon, cli = sanitized / "tools/holdfastd/holdfastd", plain / "tools/holdfast/holdfast"
 
     def script(name, *arguments):
-        return [sys.executable, next(path for path in TESTS.rglob("*.py") if str(path).replace("/test_", "/").endswith(f"/{name}.py")), daemon, *arguments]
+        return [sys.executable, next(TESTS.glob(f"**/{name}.py")), daemon, *arguments]
+
+    def cases(name, selected=""):
+        return ["/usr/bin/python3", "-m", "pytest", next(TESTS.glob(f"integration/*/test_{name}.py")), "-k", selected,
+                f"--build={plain}", f"--holdfastd={daemon}"]
 
     def scenario(name):
         return [plain / "tools/chaos/holdfast-chaos", "run", "--daemon", daemon, TESTS / f"chaos/{name}.chaos"]
-    scripts = {"request_loops": [], "one_object": [], "events": [], "cluster": [], "kill_actors": [], "peer_links": [], "console_stream": [],
-               "monitoring": [], "files_spread": [], "sealed": [], "costly": [], "catch_up": [], "rotation": ["--rotations", "2"],
-               "standby_sync": [cli], "standby_cluster": [cli], "removal": [cli], "vip_faults": ["--random", "2"],
-               "inspection": [cli], "audit": [], "isolation": [cli], "every_actor": ["active", "passive"],
-               "deltas": [cli], "rendering": [cli], "boot_isos": [cli], "boot_http": [], "etcdctl": [],
-               "formation": [cli], "api_ca": [cli], "starter": [cli],
-               "keys": [cli, plain / "tools/chaos/clock_shift.so", "many_watchers", "watches"]}
+    scripts = {"request_loops": [], "one_object": [], "events": [], "kill_actors": [], "peer_links": [], "files_spread": [], "costly": [],
+               "rotation": ["--rotations", "2"], "standby_cluster": [cli], "removal": [cli], "vip_faults": ["--random", "2"],
+               "every_actor": ["active", "passive"], "deltas": [cli], "rendering": [cli], "formation": [cli]}
+    files = ("cluster", "console_stream", "monitoring", "sealed", "catch_up", "standby_sync", "inspection", "audit", "isolation",
+             "boot_isos", "boot_http", "etcdctl", "api_ca", "starter")
     return {"runtime": [sanitized / "tests/unit/runtime/unit_runtime"], "tasks": [sanitized / "tests/unit/runtime/unit_tasks"],
             **{name: script(name, *arguments) for name, arguments in scripts.items()},
+            **{name: cases(name) for name in files}, "keys": cases("keys", "many_watchers or watches"),
             # At the soak's size, one of its first tests would use up the time limit.
-            "boot_members": ["env", "-u", "HOLDFAST_SOAK", *script("boot_members")],
-            "etcd_members": script("etcd/members", cli, "test_every_member", "test_watch_spans_a_snapshot", "test_actor_faults_and_stop"),
-            "etcd_services": script("etcd/services", cli), "etcd_large": script("large_work", cli, "test_pipelined_writes"),
+            "boot_members": ["env", "-u", "HOLDFAST_SOAK", *cases("boot_members")],
+            "etcd_members": cases("members", "every_member or watch_spans_a_snapshot or actor_faults_and_stop"),
+            "etcd_services": cases("services"), "etcd_large": cases("large_work", "pipelined_writes"),
             "etcd_faults": scenario("etcd-under-faults"), "swarm": scenario("swarm-of-three")}
 
 

@@ -1,14 +1,10 @@
-#!/usr/bin/env python3
-"""The leader's supervisor repairs the actors of other members, step by step, and never at the cost of the quorum.
-
-    escalation.py DAEMON CLI [TEST...]
-"""
+"""The leader's supervisor repairs the actors of other members, step by step, and never at the cost of the quorum."""
 import re
-import sys
 
-import _paths  # noqa: F401
+import pytest
+
 from cluster_harness import STEADY, Cluster
-from cluster_tools import Cli, expect, own_id, quietly, run_tests, term_of
+from cluster_tools import Cli, expect, own_id, quietly, term_of
 from console_tools import kept_failing, life_of
 from harness import Workplace, wait_for
 
@@ -40,8 +36,8 @@ def form(place):
     return cluster, active, *(node for node in cluster.nodes if node is not active)
 
 
-def test_every_step(daemon, _):
-    with Workplace(daemon) as place:
+def test_every_step(holdfastd):
+    with Workplace(holdfastd) as place:
         cluster, active, victim, _ = form(place)
         term, leader = term_of(active), name_of(cluster, active)
         with kept_failing(victim, "cluster"):
@@ -55,22 +51,24 @@ def test_every_step(daemon, _):
         expect(term_of(active) == term, "the repair of a passive member caused an election")
 
 
-def test_quorum_is_kept(daemon, cli):
-    with Workplace(daemon) as place:
+@pytest.mark.heavy
+def test_quorum_is_kept(holdfastd, holdfast):
+    with Workplace(holdfastd) as place:
         cluster, active, victim, absent = form(place)
         absent.kill()
         with kept_failing(victim, "api"):
             wait_for(lambda: "the cluster cannot spare it now" in journal(victim), 30, "the restart to be refused")
             cluster.put(active, "written", "with the vote of a member that has no API")
-            console = Cli(cli, place.path / "home")
+            console = Cli(holdfast, place.path / "home")
             shown = (r"cannot: serve-requests, serve-files, administer", r"\n +api +failed +\d+ +api has used up its restarts",
                      f"The supervisor of {name_of(cluster, active)} revives api on {name_of(cluster, victim)}")
             wait_for(lambda: shows(console, active, shown), 20, "the console to show the member that it cannot reach")
         expect(victim.process.poll() is None, "the daemon exited")
 
 
-def test_stuck_but_not_suspended(daemon, _):
-    with Workplace(daemon) as place:
+@pytest.mark.heavy
+def test_stuck_but_not_suspended(holdfastd):
+    with Workplace(holdfastd) as place:
         cluster, former, *_ = form(place)
         former.client().call("POST", "system/actors/rotation/suspend")
         wait_for(lambda: cluster.active() is not former, 10, "the role to move to a member that can administer")
@@ -81,8 +79,9 @@ def test_stuck_but_not_suspended(daemon, _):
         expect(life_of(former, "rotation") == ("suspended", 0), "the suspension was overridden")
 
 
-def test_failed_member_does_not_win(daemon, _):
-    with Workplace(daemon) as place:
+@pytest.mark.heavy
+def test_failed_member_does_not_win(holdfastd):
+    with Workplace(holdfastd) as place:
         cluster = Cluster(place, extra=STEADY).form()
         active = cluster.active()
         preferred, healthy = (node for node in cluster.nodes if node is not active)
@@ -93,7 +92,3 @@ def test_failed_member_does_not_win(daemon, _):
             wait_for(lambda: quietly(lambda: cluster.put(healthy, "after", "the failover", timeout=3))
                      or cluster.local(healthy, "after"), 10, "a write")
             expect(cluster.active(without=[preferred]) is healthy, "the failed member is active")
-
-
-if __name__ == "__main__":
-    run_tests([test for name, test in list(globals().items()) if name.startswith("test_")], *sys.argv[1:3], chosen=sys.argv[3:])

@@ -1,23 +1,22 @@
-"""What the suspension or the crash of one actor does to its work, and to the rest of the node.
-
-    isolation.py DAEMON HOLDFAST [TEST...]
-"""
+"""What the suspension or the crash of one actor does to its work, and to the rest of the node."""
 import concurrent.futures
 import itertools
-import sys
 import threading
 
-import _paths  # noqa: F401
+import pytest
+
 from cluster_harness import Cluster
 from cluster_tools import Cli, expect, own_id, post_enroll, quietly
 from console_tools import Stream, life_of
 from harness import wait_for
-from pair_tools import become, names_on, options, pair, run_apart, start_pair, wait_equal_logs, wait_whole
+from pair_tools import become, names_on, options, pair, start_pair, wait_equal_logs, wait_whole
 from recovery_tools import content, download, upload
 from standby_streams_tools import LIVE, Consumer
 from standby_vip import set_up
 from vip_rig import Rig
 from workload import Writers
+
+pytestmark = pytest.mark.heavy
 
 
 def control(node, verb, actor):
@@ -41,7 +40,7 @@ def test_requests_are_counted_and_refused(place, holdfast):
         expect(result[0] == 0, (words, result))
 
 
-def test_revocation_while_suspended(place, _):
+def test_revocation_while_suspended(place):
     cluster = Cluster(place).form()
     admin = cluster.active().client()
     node = next(one for one in cluster.nodes if one.address != admin.address)
@@ -60,7 +59,7 @@ def test_revocation_while_suspended(place, _):
     expect(life_of(node, "api")[0] == "suspended", "the token worked until the suspension expired")
 
 
-def test_exit_cancels_requests(place, _):
+def test_exit_cancels_requests(place):
     node = place.node().start()
     with concurrent.futures.ThreadPoolExecutor() as pool:
         control(node, "suspend", "rotation")
@@ -71,7 +70,7 @@ def test_exit_cancels_requests(place, _):
     expect(node.terminate() == 0 and "unfinished" not in node.log_text(), node.log_tail())
 
 
-def test_exit_during_an_upload(place, _):
+def test_exit_during_an_upload(place):
     node = place.node().start()
     piece, binary = b"x" * 1_000_000, {"Content-Type": "application/octet-stream"}
 
@@ -96,7 +95,7 @@ def test_exit_during_an_upload(place, _):
     expect(node.terminate() == 0 and "unfinished" not in node.log_text(), node.log_tail())
 
 
-def test_crash_during_a_join(place, _):
+def test_crash_during_a_join(place):
     cluster = Cluster(place, 2).start()
     first, node = cluster.nodes
     cluster.found(first)
@@ -115,7 +114,7 @@ def test_crash_during_a_join(place, _):
     wait_for(lambda: quietly(lambda: cluster.enroll(node)), 20, "the next join")
 
 
-def test_pair_under_load(place, _):
+def test_pair_under_load(place):
     """`standby` has no work in the consensus cluster of tests/chaos/every_actor.py."""
     nodes = active, other = pair(place)
     with Writers([active], 2, pause=0.05) as writers:
@@ -137,7 +136,7 @@ def test_pair_under_load(place, _):
         expect(node.terminate() == 0 and "unfinished" not in node.log_text(), node.log_tail())
 
 
-def test_control_of_the_other_node(place, _):
+def test_control_of_the_other_node(place):
     """Both nodes have the same host name here."""
     first = place.node("first", extra=options(extra=("--drp-id", "server-1")))
     active, other = start_pair(first, place.node("second", extra=options(first, ("--drp-id", "server-2"))))
@@ -147,7 +146,8 @@ def test_control_of_the_other_node(place, _):
     expect(done["Member"] == own_id(other), done)
 
 
-def test_address_without_cluster(place, _):
+@pytest.mark.root
+def test_address_without_cluster(place):
     with Rig(2) as rig:
         active, other = set_up(rig, place)
         counters = active.client().call("GET", "system/vip")["Counters"]
@@ -162,7 +162,3 @@ def test_address_without_cluster(place, _):
         control(active, "resume", "cluster")
         become(active, "active")
         wait_for(lambda: rig.holders() == [active.k], 10, "the address to return")
-
-
-if __name__ == "__main__":
-    run_apart([test for name, test in list(globals().items()) if name.startswith("test_")], *sys.argv[1:3], chosen=sys.argv[3:])

@@ -1,23 +1,20 @@
-"""What the API, etcd and boot ports serve in every role, during and after a start, and while another port's actor is down.
-
-    ports.py DAEMON CLI [TEST...]
-"""
+"""What the API, etcd and boot ports serve in every role, during and after a start, and while another port's actor is down."""
 import base64
 import concurrent.futures
 import json
 import os
 import signal
-import sys
 import threading
 
-import _paths  # noqa: F401
+import pytest
+
 from boot_tools import BootClient, boot_port, port_option
 from cluster_harness import STEADY, TRANSPORT, Cluster, serve
 from cluster_tools import expect, own_id, quietly
 from etcd_tools import Gateway, by_role, encoded, etcd_options, etcd_port
 from harness import PASSWORD, USER, wait_for
 from input_tools import RAW, contains, equal
-from pair_tools import options, run_apart, start_pair
+from pair_tools import options, start_pair
 
 NEW, RETRY, REDIRECT, REFUSED = "new", 503, 307, "refused"
 PROBES = ("api local", "api linear", "etcd local", "etcd linear", "etcd watch", "boot", "api deleted", "etcd deleted")
@@ -134,14 +131,15 @@ def restart_store(node):
     wait_for(lambda: quietly(lambda: client.call("GET", "system/actors/replay")["Restarts"]) and node.ready(), 20, "the store")
 
 
-def test_standalone(place, _):
+def test_standalone(place):
     node = place.node(extra=all_ports()).start()
     history = History(node).finish()
     history.check_start(node, "standalone")
     history.check_start(node, "standalone", lambda: restart_store(node))
 
 
-def test_cluster(place, _):
+@pytest.mark.heavy
+def test_cluster(place):
     cluster = Cluster(place, extra=[*STEADY, *all_ports()]).form()
     active, passive, absent = by_role(cluster)
     observer = cluster.add_node().start()
@@ -159,7 +157,8 @@ def test_cluster(place, _):
     history.check_start(observer, "removed")
 
 
-def test_without_quorum(place, _):
+@pytest.mark.heavy
+def test_without_quorum(place):
     cluster = Cluster(place, 2, extra=[*STEADY, *all_ports()]).form()
     active, passive = by_role(cluster)
     history = History(active).finish()
@@ -169,7 +168,8 @@ def test_without_quorum(place, _):
     history.check_start(passive, "no quorum")
 
 
-def test_slow_catch_up(place, _):
+@pytest.mark.heavy
+def test_slow_catch_up(place):
     """The member hears the leader, but gets no entries for longer than it would wait for a quorum."""
     cluster = Cluster(place, extra=[*STEADY, *all_ports()]).form()
     active, other, late = by_role(cluster)
@@ -189,7 +189,8 @@ def test_slow_catch_up(place, _):
     history.check_start(late, "passive")
 
 
-def test_pair(place, _):
+@pytest.mark.heavy
+def test_pair(place):
     first = place.node("first", extra=options(extra=all_ports()))
     first, second = start_pair(first, place.node("second", extra=options(first, all_ports())))
     history = History(first)
@@ -202,7 +203,7 @@ def test_pair(place, _):
     history.check_start(empty, "empty standby", lambda: empty.start(wait=False))
 
 
-def test_suspended_actors(place, _):
+def test_suspended_actors(place):
     node = place.node(extra=all_ports()).start()
     history, admin = History(node), node.client()
     for actor in ("api", "etcd", "boot"):
@@ -219,7 +220,7 @@ def test_suspended_actors(place, _):
         wait_for(lambda: all(history.probe(node, name) != RETRY for name in ("api local", "etcd watch", "boot")), 10, "the actor")
 
 
-def test_logins_are_messages(place, _):
+def test_logins_are_messages(place):
     node = place.node(extra=all_ports()).start()
     admin = node.client()
     etcd_login(node)
@@ -229,8 +230,3 @@ def test_logins_are_messages(place, _):
         expect(not concurrent.futures.wait([login], 0.5).done, "a suspended actor checked a password")
         admin.call("POST", "system/actors/api/resume")
         equal(gateway(node, login.result()).request("kv/put", KEY)[0], 200)
-
-
-if __name__ == "__main__":
-    run_apart((test_standalone, test_cluster, test_without_quorum, test_slow_catch_up, test_pair, test_suspended_actors,
-               test_logins_are_messages), sys.argv[1], sys.argv[2], chosen=sys.argv[3:])

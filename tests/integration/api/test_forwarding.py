@@ -1,7 +1,4 @@
-"""Passives forward to the active: plain requests, bodies, long polls, websockets (STA-10, OBS-04, CON-14). Three real daemons.
-
-usage: forwarding.py HOLDFASTD [TEST…]
-"""
+"""Passives forward to the active: plain requests, bodies, long polls, websockets (STA-10, OBS-04, CON-14). Three real daemons."""
 import base64
 import contextlib
 import http.client
@@ -10,20 +7,26 @@ import json
 import re
 import socket
 import ssl
-import sys
 import threading
 
-import _paths  # noqa: F401
+import pytest
+
 from cluster_harness import Cluster
-from cluster_tools import expect, run_tests
+from cluster_tools import expect
 from forwarding_tools import description, long_poll, metric, passives
-from harness import BASIC, Workplace, client_context, wait_for
+from harness import BASIC, client_context, wait_for
 from timing import DEADLINE, figure, sized
 from websocket_client import WebSocket
 
 # Of the connection alone, and the one header that says that another member answered.
 HOP = {"date", "connection", "content-length", "transfer-encoding", "x-holdfast-answered-by"}
 EVENTS = sized(40, 200)
+
+
+@pytest.fixture(scope="module")
+def cluster(module_place):
+    # The active stays, whatever a busy machine does to its heartbeats.
+    return Cluster(module_place, extra=("--election-timeout", "8s")).form()
 
 
 def test_same_answers(cluster):
@@ -298,16 +301,3 @@ def test_bodies(cluster):
     tls.close()
     wait_for(lambda: metric(active, "holdfast_http_open") <= before, 5, "the active to be let go")
     expect(description(active, "half") is None, "half a body was taken for a whole one")
-
-
-def main():
-    chosen = sys.argv[2:]
-    with Workplace(sys.argv[1]) as workplace:
-        # The active stays, whatever a busy machine does to its heartbeats.
-        cluster = Cluster(workplace, extra=("--election-timeout", "8s")).form()
-        run_tests((test_same_answers, test_writes, test_local, test_rights, test_websockets, test_unread_events,
-                   test_long_polls, test_bodies), cluster, chosen=chosen)
-
-
-if __name__ == "__main__":
-    main()

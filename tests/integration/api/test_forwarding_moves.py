@@ -1,23 +1,27 @@
-"""Passives forward while the active hands over, stops, dies, hangs or is missing (CON-02, CON-04, CON-10, LOG-01, LOG-06).
-
-usage: forwarding_moves.py HOLDFASTD [TEST…]
-"""
+"""Passives forward while the active hands over, stops, dies, hangs or is missing (CON-02, CON-04, CON-10, LOG-01, LOG-06)."""
 import os
 import re
 import signal
 import statistics
-import sys
 import threading
 import time
 
-import _paths  # noqa: F401
+import pytest
+
 from cluster_harness import STEADY, Cluster
-from cluster_tools import expect, run_tests
+from cluster_tools import expect
 from forwarding_tools import description, long_poll, passives, successor
-from harness import Workplace, wait_for
+from harness import wait_for
 from timing import DEADLINE, figure, sized
 from websocket_client import WebSocket
 from workload import checked_load
+
+pytestmark = pytest.mark.heavy
+
+
+@pytest.fixture(scope="module")
+def cluster(module_place):
+    return Cluster(module_place, extra=sized(STEADY, ())).form()
 
 
 def test_hand_over(cluster):
@@ -65,7 +69,11 @@ def test_active_stops(cluster):
     cluster.active()
 
 
-def test_active_dies(cluster):
+def test_a_dead_active(cluster):
+    quiet_while_down(cluster, active_dies(cluster))
+
+
+def active_dies(cluster):
     """SIGKILL: reads go on, a write is done, not done, or said to be of unknown outcome."""
     active = cluster.active()
     lines = {node: node.log_text().count("Error during replication") for node in passives(cluster)}
@@ -102,7 +110,7 @@ def test_active_dies(cluster):
     return active
 
 
-def test_quiet_while_down(cluster, dead):
+def quiet_while_down(cluster, dead):
     """LOG-06: a dead peer and a load through the passives make no flood."""
     before = {node: node.log_text().count("\n") for node in cluster.alive()}
     with checked_load(cluster, cluster.alive()) as load:
@@ -186,7 +194,7 @@ def median_ms(work, count):
     return statistics.median(times)
 
 
-def measure_latency(cluster, count=sized(10, 200)):
+def test_measure_latency(cluster, count=sized(10, 200)):
     active, passive = cluster.active(), passives(cluster)[0]
     cluster.put(active, "measured", "x")
     result = {}
@@ -199,19 +207,3 @@ def measure_latency(cluster, count=sized(10, 200)):
     print(f"p50 of one client on the active: put {result['active'][0]:.2f} ms, get {result['active'][1]:.2f} ms; by way "
           f"of a passive: put {result['passive'][0]:.2f} ms, get {result['passive'][1]:.2f} ms; "
           f"added: put {put:.2f} ms, get {get:.2f} ms")
-
-
-def test_a_dead_active(cluster):
-    test_quiet_while_down(cluster, test_active_dies(cluster))
-
-
-def main():
-    chosen = sys.argv[2:]
-    with Workplace(sys.argv[1]) as workplace:
-        cluster = Cluster(workplace, extra=sized(STEADY, ())).form()
-        run_tests((test_hand_over, test_follower_dies, test_active_stops, test_a_dead_active, test_paused_active,
-                   test_silent_active, test_no_active, measure_latency), cluster, chosen=chosen)
-
-
-if __name__ == "__main__":
-    main()

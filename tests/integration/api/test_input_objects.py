@@ -1,19 +1,18 @@
-"""Conditions, filters, schemas and limits of objects are applied as they are stated.
-
-    input_objects.py DAEMON HOLDFAST [TEST...]
-"""
+"""Conditions, filters, schemas and limits of objects are applied as they are stated."""
 import concurrent.futures
 import json
 import os
 import socket
-import sys
 
-import _paths  # noqa: F401
+import pytest
+
 from harness import client_context, is_sanitized, skip_part
 from input_tools import RAW, contains, equal, headers_of, replace, status_of, write_file
-from pair_tools import options, run_apart
+from pair_tools import options
 from recovery_tools import Operator
 from websocket_client import WebSocket
+
+pytestmark = pytest.mark.heavy
 
 
 def test_preconditions(place, holdfast):
@@ -44,7 +43,7 @@ def test_preconditions(place, holdfast):
         operator.fails(node, "kv", *words, "--if-rev", stale, saying=f"If-Match failed: the key is not at revision {stale}")
 
 
-def test_filters(place, _):
+def test_filters(place):
     client = place.node().start().client()
     client.call("POST", "params", {"Name": "declared"})
     first = client.call("POST", "machines", {"Name": "m1", "Description": "keep", "HardwareAddrs": ["AA-BB-0C-00-11-22"],
@@ -81,7 +80,7 @@ def test_filters(place, _):
     equal(client.call("POST", "whoami", {"MacAddrs": ["aa:bb:0c:00:11:22"]})["Result"]["Uuid"], first["Uuid"])
 
 
-def test_schemas(place, _):
+def test_schemas(place):
     client = place.node().start().client()
     formats = [("ipv4", "10.0.0.1", "10.0.0.999"), ("ipv6", "::1", "10.0.0.1"), ("hostname", "a-1.example", "-a"),
                ("email", "a.b@example.org", "a@"), ("uri", "https://example.org/a%20b", "example.org"), ("regex", "a+", "("),
@@ -104,7 +103,7 @@ def test_schemas(place, _):
         contains(headers_of(client, "POST", "params", {"Name": word, "Schema": schema})["warning"], word)
 
 
-def test_provisioning(place, _):
+def test_provisioning(place):
     client = place.node().start().client()
     client.call("POST", "profiles/global/params/pw", '"secret"')
     client.call("POST", "params", {"Name": "pw", "Secure": True})
@@ -151,7 +150,7 @@ def test_limits(place, holdfast):
     equal(operator.ok(node, "jobs", "log", job).partition("\n")[2], "z" * 2_500_000 + "end")
 
 
-def test_out_of_memory(place, _):
+def test_out_of_memory(place):
     if is_sanitized(place.daemon):
         return skip_part("a sanitizer's shadow memory does not fit into RLIMIT_DATA")
     cores = ",".join(map(str, sorted(os.sched_getaffinity(0))[:2]))  # thread stacks count against the limit
@@ -163,7 +162,7 @@ def test_out_of_memory(place, _):
     return None
 
 
-def test_protocol(place, _):
+def test_protocol(place):
     node = place.node(extra=["private-id" if word == "pair" else word for word in options()]).start()
     refusal = node.client(authorization="").request("POST", "/api/v3/system/standby/contact", {})[2]
     equal((b"HaID" in refusal, b"private-id" in refusal), (True, False))
@@ -179,8 +178,3 @@ def test_protocol(place, _):
     stream, restart = WebSocket(node), (1012).to_bytes(2, "big")
     stream.frame(restart, opcode=8)
     equal(stream.take(4), b"\x88\x02" + restart)
-
-
-if __name__ == "__main__":
-    run_apart((test_preconditions, test_filters, test_schemas, test_provisioning, test_limits, test_out_of_memory, test_protocol),
-              *sys.argv[1:3], chosen=sys.argv[3:])

@@ -1,17 +1,13 @@
-"""The token of the unknownBootEnv registers and finds machines, and allows nothing else.
-
-    boot_discovery.py DAEMON CLI [TEST...]
-"""
+"""The token of the unknownBootEnv registers and finds machines, and allows nothing else."""
 import json
 import pathlib
 import re
-import sys
 
-import _paths  # noqa: F401
+import pytest
 import yaml
 from boot_tools import key_of, start_server
-from cluster_tools import Cli, expect, run_tests
-from harness import Workplace, wait_for
+from cluster_tools import expect
+from harness import wait_for
 from host_tools import subscribe
 from input_tools import contains, equal, replace, status_of
 
@@ -29,7 +25,14 @@ def discovery(server):
     return server.with_token(server.text("token"))
 
 
-def test_registration(server, _):
+@pytest.fixture(scope="module")
+def server(module_place):
+    only = start_server(module_place)
+    only.serve_unknown({"token": "{{.GenerateToken}}", "lasting": "[{{.GenerateInfiniteToken}}]"})
+    return only
+
+
+def test_registration(server):
     equal(server.text("lasting"), "[]")
     client = discovery(server)
     mac = "52:54:00:00:09:01"
@@ -42,15 +45,7 @@ def test_registration(server, _):
     equal(server.call("GET", key_of(machine))["Name"], "new.example.com")
 
 
-def test_many_hardware_addresses(server, _):
-    macs = [f"52:54:01:00:{number >> 8:02x}:{number & 255:02x}" for number in range(1025)]
-    equal(status_of(discovery(server), "POST", "machines", {"Name": "many", "HardwareAddrs": macs}), 422)
-    machine = discovery(server).call("POST", "machines", {"Name": "many", "HardwareAddrs": macs[:-1]})
-    server.change(key_of(machine), HardwareAddrs=macs)
-    server.call("DELETE", key_of(machine))
-
-
-def test_default_workflow(server, _):
+def test_default_workflow(server):
     """The machine continues with the token from its own boot file, and the workflow's task gets its claims."""
     env = server.bootenv({"{{.Machine.Path}}/control.sh": "{{.GenerateInfiniteToken}}"})
     server.call("POST", "tasks", {"Name": "inventory", "ExtraClaims": [{"scope": "profiles", "action": "create", "specific": "*"}]})
@@ -67,7 +62,7 @@ def test_default_workflow(server, _):
     server.with_token(job["Token"]).call("POST", "profiles", {"Name": "by-the-task"})
 
 
-def test_expiry_and_revocation(server, _):
+def test_expiry_and_revocation(server):
     server.call("POST", "prefs", {"unknownTokenTimeout": "1"})
     brief = discovery(server)
     server.call("POST", "prefs", {"unknownTokenTimeout": "600"})
@@ -120,6 +115,14 @@ def test_existing_machines_are_safe(server, cli):
     equal(events.event()["Type"], "machines")
 
 
+def test_many_hardware_addresses(server):
+    macs = [f"52:54:01:00:{number >> 8:02x}:{number & 255:02x}" for number in range(1025)]
+    equal(status_of(discovery(server), "POST", "machines", {"Name": "many", "HardwareAddrs": macs}), 422)
+    machine = discovery(server).call("POST", "machines", {"Name": "many", "HardwareAddrs": macs[:-1]})
+    server.change(key_of(machine), HardwareAddrs=macs)
+    server.call("DELETE", key_of(machine))
+
+
 def requests_for(server, machine):
     """Every operation of the API that needs a credential, for each kind of object."""
     kinds = server.call("GET", "objects")
@@ -132,7 +135,7 @@ def requests_for(server, machine):
                 yield method.upper(), re.sub(r"\{\w+\}", machine["Uuid"], path).removeprefix("/api/v3/")
 
 
-def test_other_routes_are_refused(server, _):
+def test_other_routes_are_refused(server):
     machine, client = server.machine("local"), discovery(server)
     for path in ("files/file", "isos/image", "plugin_providers/provider"):
         server.upload(path, b"content")
@@ -147,12 +150,3 @@ def test_other_routes_are_refused(server, _):
             unexpected.append(f"{method} {path}: {status} {data[:200]!r}")
     expect(not unexpected, "\n".join(unexpected))
     equal(server.call("GET", key_of(machine)), before)
-
-
-if __name__ == "__main__":
-    with Workplace(sys.argv[1]) as place:
-        only = start_server(place)
-        only.serve_unknown({"token": "{{.GenerateToken}}", "lasting": "[{{.GenerateInfiniteToken}}]"})
-        run_tests((test_registration, test_default_workflow, test_expiry_and_revocation, test_assignments_gain_nothing,
-                   test_existing_machines_are_safe, test_many_hardware_addresses, test_other_routes_are_refused),
-                  only, Cli(sys.argv[2], place.path / "home"), chosen=sys.argv[3:])

@@ -1,20 +1,17 @@
-"""The boot port as an HTTP server: ranges, HEAD, what is not reachable, and its limits.
-
-    boot_http.py DAEMON [TEST...]
-"""
+"""The boot port as an HTTP server: ranges, HEAD, what is not reachable, and its limits."""
 import concurrent.futures
 import contextlib
 import os
 import random
 import select
 import socket
-import sys
 import time
 
-import _paths  # noqa: F401
+import pytest
+
 from boot_tools import key_of, sha256, start_server, tar_image
-from cluster_tools import expect, run_tests
-from harness import BASIC, Workplace, wait_for
+from cluster_tools import expect
+from harness import BASIC, wait_for
 from input_tools import contains, equal
 from recovery_tools import blob_of, content
 from timing import DEADLINE, figure, sized
@@ -41,6 +38,11 @@ def expect_ranges(server, path, data):
     equal((path, status, headers.get("content-range")), (path, 416, f"bytes */{size}"))
     status, _, body = client.request("GET", "/" + path, headers={"Range": "bytes=2-", "If-Range": '"another version"'})
     equal((path, status, sha256(body)), (path, 200, sha256(data)))
+
+
+@pytest.fixture(scope="module")
+def server(module_place):
+    return start_server(module_place)
 
 
 def test_ranges_and_head(server):
@@ -93,18 +95,6 @@ def test_concurrent_readers(server):
         client.close()
     with concurrent.futures.ThreadPoolExecutor(32) as pool:
         list(pool.map(read, range(32)))
-
-
-def test_corrupt_content_is_not_served(server):
-    data = content("corrupt", 3 << 20)
-    server.upload("files/corrupt", data)
-    blob = blob_of(server.node, data)
-    blob.chmod(0o644)
-    with blob.open("r+b") as file:
-        os.pwrite(file.fileno(), b"XX", 2 << 20)
-    response = exchange(server, b"GET /files/corrupt HTTP/1.0\r\n\r\n")
-    head, _, body = response.partition(b"\r\n\r\n")
-    expect(b" 200 " not in head or data.startswith(body), "the response has corrupt bytes")
 
 
 def exchange(server, request, half_close=False):
@@ -182,24 +172,6 @@ def test_runaway_templates(server):
         server.call("DELETE", key_of(machine))
 
 
-def test_many_downloads_from_one_address(server):
-    """As behind a balancer. Small receive buffers keep all of them running until the last has begun."""
-    size = 8 << 20
-    server.upload("files/shared-address", bytes(size))
-    with contextlib.ExitStack() as stack:
-        connections = [stack.enter_context(socket.socket()) for _ in range(300)]
-        for one in connections:
-            one.settimeout(DEADLINE)
-            one.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1 << 17)
-            one.connect((server.node.address, server.client().port))
-            one.sendall(b"GET /files/shared-address HTTP/1.0\r\n\r\n")
-        for one in connections:
-            equal(one.recv(12, socket.MSG_PEEK)[9:], b"200")
-        for one in (*connections[:10], *connections[-10:]):
-            with one.makefile("rb") as response:
-                equal(len(response.read().partition(b"\r\n\r\n")[2]), size)
-
-
 def test_connection_limit(server):
     """The limit applies to each address, and takes nothing from other addresses or from the API."""
     limit = server.call("GET", "info")["limits"]["strangers-an-address"]["value"]
@@ -218,9 +190,31 @@ def test_connection_limit(server):
         contains(server.node.client().call("GET", "info"), "version")
 
 
-if __name__ == "__main__":
-    with Workplace(sys.argv[1]) as place:
-        run_tests((test_ranges_and_head, test_replaced_and_deleted_files, test_a_download_keeps_its_version, test_concurrent_readers,
-                   test_simple_clients, test_nothing_else_is_reachable, test_runaway_templates, test_connection_limit,
-                   test_many_downloads_from_one_address, test_corrupt_content_is_not_served),
-                  start_server(place), chosen=sys.argv[2:])
+def test_many_downloads_from_one_address(server):
+    """As behind a balancer. Small receive buffers keep all of them running until the last has begun."""
+    size = 8 << 20
+    server.upload("files/shared-address", bytes(size))
+    with contextlib.ExitStack() as stack:
+        connections = [stack.enter_context(socket.socket()) for _ in range(300)]
+        for one in connections:
+            one.settimeout(DEADLINE)
+            one.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1 << 17)
+            one.connect((server.node.address, server.client().port))
+            one.sendall(b"GET /files/shared-address HTTP/1.0\r\n\r\n")
+        for one in connections:
+            equal(one.recv(12, socket.MSG_PEEK)[9:], b"200")
+        for one in (*connections[:10], *connections[-10:]):
+            with one.makefile("rb") as response:
+                equal(len(response.read().partition(b"\r\n\r\n")[2]), size)
+
+
+def test_corrupt_content_is_not_served(server):
+    data = content("corrupt", 3 << 20)
+    server.upload("files/corrupt", data)
+    blob = blob_of(server.node, data)
+    blob.chmod(0o644)
+    with blob.open("r+b") as file:
+        os.pwrite(file.fileno(), b"XX", 2 << 20)
+    response = exchange(server, b"GET /files/corrupt HTTP/1.0\r\n\r\n")
+    head, _, body = response.partition(b"\r\n\r\n")
+    expect(b" 200 " not in head or data.startswith(body), "the response has corrupt bytes")

@@ -1,15 +1,12 @@
-"""A bootenv's ISO is checked, unpacked and served under its OS name, and availability follows it.
-
-    boot_isos.py DAEMON CLI [TEST...]
-"""
+"""A bootenv's ISO is checked, unpacked and served under its OS name, and availability follows it."""
 import gzip
 import select
-import sys
 
-import _paths  # noqa: F401
+import pytest
+
 from boot_tools import MACHINE_FILE, boot_port, iso_image, key_of, port_option, sha256, start_server, tar_image
-from cluster_tools import Cli, expect, run_tests
-from harness import Workplace, wait_for
+from cluster_tools import expect
+from harness import wait_for
 from host_tools import subscribe
 from input_tools import RAW, contains, equal, status_of, write_file
 from recovery_tools import content
@@ -43,6 +40,11 @@ def unpacked(server, image):
     return (server.node.root / "tftpboot/isos" / HIDDEN / sha256(image)).exists()
 
 
+@pytest.fixture(scope="module")
+def server(module_place):
+    return start_server(module_place)
+
+
 def test_formats_and_order(server, cli):
     for os, pack in (("iso", iso_image), ("tar", tar_image), ("gzip", lambda files: gzip.compress(tar_image(files)))):
         image = pack(linux(os) | {"Packages/A long name+1.0~rc.rpm": b"package", "empty": b""})
@@ -62,7 +64,7 @@ def test_formats_and_order(server, cli):
             server.refuses(f"{os}/{path}", 404)
 
 
-def test_checksums(server, _):
+def test_checksums(server):
     right, other = tar_image(linux("right")), tar_image(linux("other"))
     server.upload("isos/sum.iso", right)
     env = os_env(server, "sum", IsoSha256=sha256(right).upper())
@@ -94,7 +96,7 @@ def test_checksums(server, _):
     server.wait_unavailable(key_of(machine), "sum")
 
 
-def test_checksum_is_never_bypassed(server, _):
+def test_checksum_is_never_bypassed(server):
     server.upload("isos/wrong.tar", tar_image({"same-name": b"in the ISO"}))
     server.upload("files/same-name", b"uploaded")
     for name, kernel in (("with-upload", "same-name"), ("without-kernel", "")):
@@ -103,7 +105,7 @@ def test_checksum_is_never_bypassed(server, _):
         server.refuses(name + "/same-name", 404)
 
 
-def test_requests_wait_for_unpacking(server, _):
+def test_requests_wait_for_unpacking(server):
     server.upload("isos/pending.iso", tar_image(linux("pending")))
     server.call("POST", "system/actors/transfer/suspend")
     equal(server.errors(os_env(server, "pending")), "")
@@ -116,7 +118,7 @@ def test_requests_wait_for_unpacking(server, _):
     equal(client.connection.getresponse().read(), linux("pending")["boot/vmlinuz"])
 
 
-def test_unusable_images(server, _):
+def test_unusable_images(server):
     files = linux("bad")
     server.upload("isos/bad.iso", tar_image(files))
     env = os_env(server, "bad")
@@ -140,7 +142,7 @@ def test_unusable_images(server, _):
     expect_boots(server, machine, files)
 
 
-def test_architectures(server, _):
+def test_architectures(server):
     files = {"x86_64": linux("intel"), "aarch64": {"Image": b"arm kernel", "initrd": b"arm initrd"}}
     images = {arch: tar_image(one) for arch, one in files.items()}
     described = {arch: {"IsoFile": arch + ".tar", "Sha256": sha256(images[arch]), "Kernel": kernel, "Initrds": [initrd]}
@@ -163,7 +165,7 @@ def test_architectures(server, _):
     expect_files(server, "multi/install", files["x86_64"])
 
 
-def test_shared_names(server, _):
+def test_shared_names(server):
     """Discovery and its successor share one OS name, in different versions while one of them is upgraded."""
     old, new = {"old/vmlinuz": b"old"}, {"new/vmlinuz": b"new"}
     for name, files in (("old", old), ("new", new)):
@@ -190,7 +192,7 @@ def test_shared_names(server, _):
     expect_files(server, "alias", old)
 
 
-def test_install_repositories(server, _):
+def test_install_repositories(server):
     text = "{{range .InstallRepos}}{{.URL}}\n{{.Install}}{{.Lines}}{{end}}"
     debian = {"dists/bookworm/Release": b"release", "dists/stable": "bookworm", "debian": "."}
     for os, files, index, line in (("centos-8", {"repodata/repomd.xml": b"release"}, "repodata/repomd.xml", "url --url {url}\n"),
@@ -212,7 +214,7 @@ def test_install_repositories(server, _):
     equal(server.text(key_of(machine) + "/file").partition("\n")[0], mirror["url"])
 
 
-def test_uploaded_kernel(server, _):
+def test_uploaded_kernel(server):
     files = {"plain/vmlinuz": b"kernel", "plain/initrd": content("plain", 100_000)}
     env = server.bootenv({MACHINE_FILE: URLS}, "plain", Kernel="plain/vmlinuz", Initrds=["plain/initrd"])
     for name, data in (files | {"plain/other": b"other"}).items():
@@ -225,7 +227,7 @@ def test_uploaded_kernel(server, _):
                  {"wimboot": b"outside", "plain/initrd": files["plain/initrd"]})
 
 
-def test_left_out_entries(server, _):
+def test_left_out_entries(server):
     """These names fit into an archive, but not below the folder of unpacked ISOs."""
     names = ["/".join(["d" * 200] * 4) + "/" + "f" * 150, "d/" * 59 + "deep"]
     server.upload("isos/partial.iso", tar_image(linux("partial") | dict.fromkeys(names, b"x")))
@@ -238,7 +240,7 @@ def test_left_out_entries(server, _):
     expect(all(name in "".join(reported()) for name in names), reported())
 
 
-def test_hidden_folder(server, _):
+def test_hidden_folder(server):
     image = tar_image(linux("hidden"))
     events = subscribe(server.node, "isos,files.*.*")
     server.upload("isos/hidden.iso", image)
@@ -263,7 +265,7 @@ def test_hidden_folder(server, _):
     equal(keys - {"archive.tar"}, {"hidden.iso"})
 
 
-def test_no_room(server, _):
+def test_no_room(server):
     def restart(*options):
         server.node.terminate()
         server.node.extra = [*port_option(boot_port(server.node)), *options]
@@ -277,11 +279,3 @@ def test_no_room(server, _):
     restart()
     server.wait_available(env)
     expect_files(server, "full", files)
-
-
-if __name__ == "__main__":
-    with Workplace(sys.argv[1]) as place:
-        run_tests((test_formats_and_order, test_checksums, test_checksum_is_never_bypassed, test_requests_wait_for_unpacking,
-                   test_unusable_images, test_architectures, test_shared_names, test_install_repositories, test_uploaded_kernel,
-                   test_left_out_entries, test_hidden_folder, test_no_room),
-                  start_server(place), Cli(sys.argv[2], place.path / "home"), chosen=sys.argv[3:])

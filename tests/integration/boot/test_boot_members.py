@@ -1,26 +1,33 @@
-"""Every member serves current boot files: after changes, through a failover, and in a pair.
-
-    boot_members.py DAEMON [TEST...]
-"""
-import sys
+"""Every member serves current boot files: after changes, through a failover, and in a pair."""
 import threading
 import time
 
-import _paths  # noqa: F401
+import pytest
+
 from boot_tools import MACHINE_FILE, Server, boot_cluster, boot_port, entries, iso_image, key_of, port_option, sha256, tar_image
 from cluster_harness import Cluster
-from cluster_tools import expect, quietly, run_tests, select_tests
-from harness import Workplace, wait_for
+from cluster_tools import expect, quietly
+from harness import wait_for
 from input_tools import equal
 from pair_tools import by_commands, options, start_pair, wait_whole
 from recovery_tools import blob_of, content
 from timing import figure, sized
+
+pytestmark = pytest.mark.heavy
 
 
 def servers_of(cluster):
     """The active member comes first, and the observer last."""
     active = cluster.active()
     return [Server(node) for node in sorted(cluster.alive(), key=lambda node: node is not active)]
+
+
+@pytest.fixture(scope="module")
+def cluster(module_place):
+    members = boot_cluster(module_place)
+    members.enroll(members.add_node().start(), Observer=True)
+    wait_for(lambda: quietly(lambda: Server(members.nodes[-1]).status("absent")) == 404, 20, "the observer to serve")
+    return members
 
 
 def test_every_member(cluster):
@@ -218,14 +225,3 @@ def test_pair(cluster):
             by_commands(active.node, standby.node)
             active, standby = standby, active
             wait_whole(active.node, standby.node)
-
-
-if __name__ == "__main__":
-    tests = select_tests((test_every_member, test_tiny_archive, test_changes_show_at_once, test_unknown_bootenv_changes,
-                          test_paths_move_under_load, test_actor_is_suspended_and_crashes, test_failover_while_unpacking,
-                          test_loss_of_quorum, test_pair), sys.argv[2:])
-    with Workplace(sys.argv[1]) as place:
-        members = boot_cluster(place)
-        members.enroll(members.add_node().start(), Observer=True)
-        wait_for(lambda: quietly(lambda: Server(members.nodes[-1]).status("absent")) == 404, 20, "the observer to serve")
-        run_tests(tests, members)

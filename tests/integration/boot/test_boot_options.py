@@ -1,21 +1,15 @@
-"""--boot-port: off by default, its variable, ports that cannot be used, where the port is reported, and what doctor finds.
-
-    boot_options.py DAEMON CLI [TEST...]
-"""
+"""--boot-port: off by default, its variable, ports that cannot be used, where the port is reported, and what doctor finds."""
 import json
 import os
 import pathlib
 import socket
-import sys
 
-import _paths  # noqa: F401
 from boot_tools import BootClient, Server, key_of, port_option, start_server, tar_image
 from cluster_harness import STEADY, Cluster
 from cluster_tools import Cli, expect
 from harness import free_port, wait_for
 from host_tools import wait_finding
 from input_tools import contains, equal
-from pair_tools import run_apart
 from recovery_tools import Operator
 
 
@@ -30,7 +24,7 @@ def actor_names(node):
     return [row["Name"] for row in node.client().call("GET", "system/actors")]
 
 
-def test_off_by_default(place, _):
+def test_off_by_default(place):
     node = place.node(extra=["--static-port", str(free_port())]).start()
     client = node.client()
     equal(listening_ports(node) - {node.consensus_port}, {node.api_port})
@@ -43,7 +37,7 @@ def test_off_by_default(place, _):
     expect(any("warn" in line.lower() and "--boot-port" in line for line in warnings), f"no warning names --boot-port: {warnings}")
 
 
-def test_port_is_reported(place, _):
+def test_port_is_reported(place):
     server = start_server(place, extra=["--static-port", str(free_port())])
     node, port = server.node, server.client().port
     equal(listening_ports(node) - {node.consensus_port}, {node.api_port, port})
@@ -67,7 +61,7 @@ def test_port_is_reported(place, _):
     equal(server.text(path), wanted)
 
 
-def test_api_port(place, _):
+def test_api_port(place):
     """The community pack's discovery script fetches these paths from the API's port, without credentials."""
     server = start_server(place)
     anonymous = server.node.client(authorization="")
@@ -80,7 +74,7 @@ def test_api_port(place, _):
         equal((method, path, anonymous.request(method, path)[0]), (method, path, 401))
 
 
-def test_variable(place, _):
+def test_variable(place):
     variable, option = free_port(), free_port()
     node = place.node()
     node.wrapper = ("env", f"RS_BOOT_PORT={variable}")
@@ -100,7 +94,7 @@ def refused_start(node, port):
     contains(node.log_text(), str(port))
 
 
-def test_unusable_ports(place, _):
+def test_unusable_ports(place):
     node = place.node()
     for port in (node.api_port, node.consensus_port, 65536, -1, "http"):
         refused_start(node, port)
@@ -109,20 +103,20 @@ def test_unusable_ports(place, _):
     contains(Server(node.start()).text("holdfast.ipxe"), "#!ipxe")
 
 
-def test_members_that_differ(place, cli):
+def test_members_that_differ(place, holdfast):
     """A member without the option is reported, and the other one still serves."""
     cluster = Cluster(place, 2, extra=STEADY)
     first, second = cluster.nodes
     second.extra += port_option()
     cluster.form()
-    wait_finding(Operator(place, cli), first, "settings-mixed")
+    wait_finding(Operator(place, holdfast), first, "settings-mixed")
     server = Server(second)
     wait_for(lambda: server.status("absent") == 404, 20, "the boot port to serve")
     equal(server.text(server.machine_file("rendered")[1]), "rendered")
 
 
-def test_doctor(place, cli):
-    server, command = start_server(place), Cli(cli, place.path / "home")
+def test_doctor(place, holdfast):
+    server, command = start_server(place), Cli(holdfast, place.path / "home")
 
     def expect_blocked(*parts):
         """One finding for each part."""
@@ -157,8 +151,3 @@ def test_doctor(place, cli):
     expect_blocked("is not available: unused: isos/second.tar has the SHA-256")
     server.call("DELETE", key_of(machine))
     expect_blocked("bootenvs/unused: isos/second.tar has the SHA-256")
-
-
-if __name__ == "__main__":
-    run_apart((test_off_by_default, test_port_is_reported, test_api_port, test_variable, test_unusable_ports,
-               test_members_that_differ, test_doctor), sys.argv[1], sys.argv[2], chosen=sys.argv[3:])

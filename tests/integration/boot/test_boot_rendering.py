@@ -1,14 +1,11 @@
-"""Which template a path of the boot port leads to, and what it may contain.
-
-    boot_rendering.py DAEMON CLI [TEST...]
-"""
-import sys
+"""Which template a path of the boot port leads to, and what it may contain."""
 import urllib.parse
 
-import _paths  # noqa: F401
+import pytest
+
 from boot_tools import MACHINE_FILE, entries, key_of, start_server
-from cluster_tools import Cli, expect, run_tests
-from harness import Workplace, wait_for
+from cluster_tools import expect
+from harness import wait_for
 from input_tools import contains, equal, status_of
 
 BY_MAC = '{{.Machine.MacAddr "ipxe"}}.ipxe'
@@ -16,7 +13,12 @@ BY_ADDRESS = "{{.Machine.Address}}.ipxe"
 SECRET = "correct-horse-battery"
 
 
-def test_paths(server, _):
+@pytest.fixture(scope="module")
+def server(module_place):
+    return start_server(module_place)
+
+
+def test_paths(server):
     env = server.bootenv({BY_MAC: "mac {{.Machine.MacAddr}}", BY_ADDRESS: "address", "pxelinux.cfg/{{.Machine.HexAddress}}": "hex",
                           'pxelinux.cfg/{{.Machine.MacAddr "pxelinux"}}': "pxelinux", "/{{.Machine.Path}}//a b+é": "cleaned",
                           "{{.Machine.Path}}/empty": "{{if false}}{{end}}"})
@@ -31,14 +33,14 @@ def test_paths(server, _):
         server.refuses(path, 404)  # what a machine without addresses would claim
 
 
-def test_stage_templates_are_not_served(server, _):
+def test_stage_templates_are_not_served(server):
     server.call("POST", "stages", {"Name": "staged", "Templates": entries({"{{.Machine.Path}}/stage": "of the stage"})})
     machine, path = server.machine_file("{{.Machine.Stage}}", Stage="staged")
     equal(server.text(path), "staged")
     server.refuses(key_of(machine) + "/stage", 404)
 
 
-def test_order_of_lookup(server, _):
+def test_order_of_lookup(server):
     server.machine(server.bootenv({"shared": "machine", "files/shared": "machine"}))
     equal(server.text("shared"), "machine")
     server.serve_unknown({"shared": "unknown", "files/shared": "unknown"})
@@ -48,7 +50,7 @@ def test_order_of_lookup(server, _):
     equal(server.text("shared"), "machine")
 
 
-def test_conflicts(server, _):
+def test_conflicts(server):
     env = server.bootenv({'hosts/{{.Param "label"}}': "{{.Machine.Name}}", MACHINE_FILE: "own"})
     first, second, third = (server.machine(env, Params={"label": label}) for label in "aab")
     error = server.refuses("hosts/a", 409, first["Uuid"], second["Uuid"])
@@ -65,12 +67,12 @@ def test_conflicts(server, _):
     equal(server.text("hosts/a"), "constant")
 
 
-def test_a_machine_does_not_conflict_with_itself(server, _):
+def test_a_machine_does_not_conflict_with_itself(server):
     env = server.bootenv({'{{if .Machine.MacAddr}}{{.Machine.Path}}/file{{end}}': "once"})
     equal(server.text(key_of(server.machine(env, HardwareAddrs=["52:54:00:00:01:01", "52:54:00:00:01:02"])) + "/file"), "once")
 
 
-def test_failing_templates(server, _):
+def test_failing_templates(server):
     machine, path = server.machine_file('{{.Param "absent"}}')
     server.refuses(path, 422, "absent")
     wait_for(lambda: "boot_file_failed" in server.node.log_text(), 10, "the log line")
@@ -85,7 +87,7 @@ def test_failing_templates(server, _):
     equal(server.text("by-param/two"), "found")
 
 
-def test_links(server, _):
+def test_links(server):
     server.upload("files/loader.efi", b"0123456789")
     links = {"stored": "files/loader.efi", "absolute": "/files/loader.efi", "rendered": MACHINE_FILE, "dangling": "files/absent",
              "loop": "{{.Machine.Path}}/loop", "outside": "files/../../ha-state.json", "private": ".holdfast/blobs", "api": "api/v3/info",
@@ -114,7 +116,7 @@ def expect_exit(script, *parts):
         contains(script, part)
 
 
-def test_entry_script(server, _):
+def test_entry_script(server):
     server.call("POST", "prefs", {"unknownBootEnv": "ignore"})
     script = server.text("holdfast.ipxe")
     expect(script.startswith("#!ipxe\n") and "holdfast.ipxe?mac=" in script, script)
@@ -140,7 +142,7 @@ def test_entry_script(server, _):
         expect_exit(script)
 
 
-def test_entry_script_errors(server, _):
+def test_entry_script_errors(server):
     server.serve_unknown({"default.ipxe": "#!ipxe\nunknown"})
     broken = server.machine(server.bootenv({BY_MAC: '{{.Param\n"absent && shell"}}'}))
     script = entry(server, broken["HardwareAddrs"][0])
@@ -177,7 +179,7 @@ def test_secure_values(server, cli):
     server.call("DELETE", "profiles/global/params/security/trust-machines")
 
 
-def test_machine_tokens(server, _):
+def test_machine_tokens(server):
     other = server.machine("local")
     for method in ("GenerateToken", "GenerateInfiniteToken"):
         machine, path = server.machine_file("{{." + method + "}}")
@@ -194,11 +196,3 @@ def test_machine_tokens(server, _):
     expired, lasting = server.text(server.machine_file("{{.GenerateToken}} {{.GenerateInfiniteToken}}")[1]).split()
     equal([status_of(server.with_token(token), "GET", "info") for token in (expired, lasting)], [403, 200])
     server.call("POST", "prefs", {"knownTokenTimeout": "3600"})
-
-
-if __name__ == "__main__":
-    with Workplace(sys.argv[1]) as place:
-        run_tests((test_paths, test_stage_templates_are_not_served, test_order_of_lookup, test_conflicts,
-                   test_a_machine_does_not_conflict_with_itself, test_failing_templates, test_links, test_entry_script,
-                   test_entry_script_errors, test_secure_values, test_machine_tokens),
-                  start_server(place), Cli(sys.argv[2], place.path / "home"), chosen=sys.argv[3:])

@@ -1,17 +1,10 @@
-"""`holdfast apply` converges, checks everything first, keeps secrets and other clients' changes, and reports what it did.
-
-    apply.py DAEMON CLI [TEST...]
-"""
+"""`holdfast apply` converges, checks everything first, keeps secrets and other clients' changes, and reports what it did."""
 import json
-import os
-import sys
 
-import _paths  # noqa: F401
 from apply_tools import Operator, proxy, refusal
 from cluster_harness import STEADY, Cluster
 from cluster_tools import expect, wait_member
 from input_tools import contains, equal, replace, status_of, write_file
-from pair_tools import run_apart
 
 # Each object comes before those that it needs.
 SITE = """\
@@ -51,17 +44,17 @@ def names(operator, kind):
     return [one["Name"] for one in operator.api.call("GET", kind)]
 
 
-def test_converges_through_a_passive_member(place, binary):
+def test_converges_through_a_passive_member(place, holdfast):
     cluster = Cluster(place, count=2, extra=STEADY).form()
     wait_member(cluster, cluster.nodes[1])
-    operator = Operator(place, binary, cluster.nodes[1])
+    operator = Operator(place, holdfast, cluster.nodes[1])
     equal(operator.results(SITE), [f"{one} created" for one in ORDER])
     equal(operator.results(SITE), [f"{one} unchanged" for one in ORDER])
     equal([operator.report[key] for key in ("Ok", "Changed", "Previewed")], [True, False, True])
 
 
-def test_dry_run_and_second_run_write_nothing(place, binary):
-    operator = Operator(place, binary)
+def test_dry_run_and_second_run_write_nothing(place, holdfast):
+    operator = Operator(place, holdfast)
     changed = SITE.replace("hunter2", "hunter3").replace(", search: lab", "").replace("1.10", "new")
     for text in (SITE, changed):
         before = operator.log_state()
@@ -82,8 +75,8 @@ def test_dry_run_and_second_run_write_nothing(place, binary):
         equal({one.split()[-1] for one in operator.results(operator.run(f"{kind} list"), f"--kind {kind}")}, {"unchanged"})
 
 
-def test_maps_and_nulls(place, binary):
-    operator = Operator(place, binary)
+def test_maps_and_nulls(place, holdfast):
+    operator = Operator(place, holdfast)
     operator.api.call("POST", "profiles", {"Name": "p1", "Description": "d", "Params": {"aa": 1, "bb": 2, "cc": 3}, "Meta": {"x": "y"}})
     operator.run("apply -", "Kind: profiles\nName: p1\nDescription:\nParams:\n  # none\n")
     contains(operator.run("apply -", profile(Params={"aa": 1.0, "bb": None, "d/~d": 4})), "p1 updated: Params.bb, Params.d/~d")
@@ -94,8 +87,8 @@ def test_maps_and_nulls(place, binary):
     equal([stored["Description"], stored["Params"], stored["Meta"]], ["", {"aa": 1}, {"x": "y"}])
 
 
-def test_files_and_directories(place, binary):
-    operator = Operator(place, binary)
+def test_files_and_directories(place, holdfast):
+    operator = Operator(place, holdfast)
     write_file(place.path / "site/a.YML", "\ufeffKind: profiles\r\nName: p1\r\n---\r\n".encode("utf-16-le"))
     write_file(place.path / "site/below/b.json", profile(Name="p2"))
     for ignored in ("site/README.md", "site/.git/c.yaml"):
@@ -107,8 +100,8 @@ def test_files_and_directories(place, binary):
     contains(operator.run("apply site absent.yaml", code=1), "cannot read absent.yaml")
 
 
-def test_bad_input_changes_nothing(place, binary):
-    operator = Operator(place, binary)
+def test_bad_input_changes_nothing(place, holdfast):
+    operator = Operator(place, holdfast)
     operator.api.call("POST", "machines", {"Name": "old", "Uuid": "11111111-2222-3333-4444-55555555aaaa"})
     before = operator.log_state()
     for text, message in (
@@ -135,8 +128,8 @@ def test_bad_input_changes_nothing(place, binary):
     operator.expect_no_write(before)
 
 
-def test_machine_progress_and_secrets_stay(place, binary):
-    operator = Operator(place, binary)
+def test_machine_progress_and_secrets_stay(place, holdfast):
+    operator = Operator(place, holdfast)
     operator.run("apply -", SITE)
     machine, user = operator.run("machines show web1"), operator.run("users show bob")
     job = operator.api.call("POST", "jobs", {"Machine": json.loads(machine)["Uuid"]})["Uuid"]
@@ -155,8 +148,8 @@ def test_machine_progress_and_secrets_stay(place, binary):
         equal([stored["OS"], stored["Runnable"]], ["debian", False])
 
 
-def test_secrets(place, binary):
-    operator = Operator(place, binary)
+def test_secrets(place, holdfast):
+    operator = Operator(place, holdfast)
     operator.run("apply -", profile(Params={"pin": "hunter1", "db/password": "hunter2"}))
     secure = "{Kind: params, Name: pin, Secure: true, Schema: {default: hunter5}}\n---\n"
     printed = operator.run("apply - --diff", secure + profile(Params={"pin": "hunter3", "db/password": "hunter4"}))
@@ -169,8 +162,8 @@ def test_secrets(place, binary):
     expect("hunter" not in printed, printed)
 
 
-def test_preview_has_the_permissions_of_the_writes(place, binary):
-    operator = Operator(place, binary)
+def test_preview_has_the_permissions_of_the_writes(place, holdfast):
+    operator = Operator(place, holdfast)
     login = operator.account("helper", ("profiles,users", "get,create"), ("params", "get"))
     operator.api.call("POST", "params", {"Name": "pin", "Secure": True})
     for text in ("{Kind: users, Name: boss, Roles: [superuser]}", "{Kind: profiles, Name: global, Description: x}",
@@ -184,8 +177,8 @@ def test_preview_has_the_permissions_of_the_writes(place, binary):
     equal(status_of(agent, "POST", "objects/preview", []), 403)
 
 
-def test_concurrent_changes(place, binary):
-    operator = Operator(place, binary)
+def test_concurrent_changes(place, holdfast):
+    operator = Operator(place, holdfast)
 
     def race(write, method, path, body, text, code):
         pending = [body]
@@ -206,8 +199,8 @@ def test_concurrent_changes(place, binary):
     equal(operator.api.call("GET", "profiles/p1/params"), {"aa": 2, "bb": 2, "cc": 2, "dd": 4, "ee": 2, "ff": 2})
 
 
-def test_failures_midway(place, binary):
-    operator = Operator(place, binary)
+def test_failures_midway(place, holdfast):
+    operator = Operator(place, holdfast)
 
     def disturbed(later_writes, code):
         writes = []
@@ -240,18 +233,11 @@ def test_failures_midway(place, binary):
     equal(operator.results(secure), ["params/pin unchanged", "profiles/p1 updated"])
 
 
-def test_server_without_preview(place, binary):
-    operator = Operator(place, binary)
+def test_server_without_preview(place, holdfast):
+    operator = Operator(place, holdfast)
     with proxy(operator.node, lambda request, forward: refusal(404, "No route") if "preview" in request else forward()) as options:
         contains(operator.run(f"apply - --dry-run {options}", SITE), "did not check the changes in advance")
         equal(names(operator, "machines"), [])
         operator.results(SITE, options)
         equal(operator.results(SITE, options), [f"{one} unchanged" for one in ORDER])
         equal(operator.report["Previewed"], False)
-
-
-if __name__ == "__main__":
-    run_apart([test_converges_through_a_passive_member, test_dry_run_and_second_run_write_nothing, test_maps_and_nulls,
-               test_files_and_directories, test_bad_input_changes_nothing, test_machine_progress_and_secrets_stay, test_secrets,
-               test_preview_has_the_permissions_of_the_writes, test_concurrent_changes, test_failures_midway, test_server_without_preview],
-              sys.argv[1], os.path.abspath(sys.argv[2]), chosen=sys.argv[3:])

@@ -1,21 +1,15 @@
 """Every command prints JSON with -F json. Summaries and the log show names.
 
-    formats.py DAEMON CLI [TEST...]
-
 The commands are taken from the completion script, so a new one fails here until a line below runs it.
 """
 import json
-import os
 import re
 import shlex
 import subprocess
-import sys
 
-import _paths  # noqa: F401
 from cluster_harness import STEADY, Cluster
 from cluster_tools import Cli, expect, own_id, url_of, wait_member
 from harness import PASSWORD, USER, wait_for
-from pair_tools import pair, run_apart
 from timing import DEADLINE
 
 UUID = r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}"
@@ -157,11 +151,11 @@ def logs(node, pattern):
     wait_for(lambda: re.search(pattern, node.log_text()), 30, f"{pattern} in {node.log_path}")
 
 
-def test_every_command(place, binary):
+def test_every_command(place, holdfast):
     cluster = Cluster(place, extra=STEADY)
     cluster.start()
     first, second, third = cluster.nodes
-    shell = Shell(place, binary, first)
+    shell = Shell(place, holdfast, first)
     cluster.found(first)
     shell.json(f"ha enroll {url_of(second)} {USER} {PASSWORD} ConsensusAddr {cluster.consensus_addr(second)}")
     shell.json(f"ha join {shell.json('ha join-token')} --address {cluster.consensus_addr(third)} -E {url_of(third)}")
@@ -195,18 +189,18 @@ def test_every_command(place, binary):
     expect_all_commands(shell)
 
 
-def test_names_in_a_pair(place, binary):
-    active, standby = pair(place)
-    shell = Shell(place, binary, active)
+def test_names_in_a_pair(place, holdfast, pair):
+    active, standby = pair
+    shell = Shell(place, holdfast, active)
     name = shell.json("system standby")["Streams"][0]["Name"]
     logs(active, rf"event=standby_in_sync node={own_id(standby)} node_name={name}\n")
     expect(not re.search(UUID, shell.shows("system standby", name)), "the summary shows a UUID")
 
 
-def test_root_is_not_logged_as_denied(place, binary):
+def test_root_is_not_logged_as_denied(place, holdfast):
     (place.path / "password").write_text("forgotten\n")
     node = place.node(extra=["--admin-password-file", str(place.path / "password")]).start()
-    shell = Shell(place, binary, node)
+    shell = Shell(place, holdfast, node)
     shell.run("profiles list", RS_BASE_ROOT=str(node.root))
     shell.run(f"users token {USER}", codes=(1,), RS_BASE_ROOT=str(node.root))
     expect("access_denied" not in node.log_text(), "root's command was logged")
@@ -215,17 +209,12 @@ def test_root_is_not_logged_as_denied(place, binary):
     expect(status == 403 and node.log_text().count("access_denied") == 2, f"{status}: {node.log_tail()}")
 
 
-def test_root_on_a_passive_member(place, binary):
+def test_root_on_a_passive_member(place, holdfast):
     cluster = Cluster(place).form()
     active = cluster.active()
     passive = next(node for node in cluster.nodes if node is not active)
     active.client().call("PUT", f"users/{USER}/password", {"Password": "forgotten"})
     wait_for(lambda: passive.client().request("GET", "/api/v3/info")[0] == 403, 10, "the new password")
     before = [node.log_text().count("access_denied") for node in cluster.nodes]
-    Shell(place, binary, passive).run("profiles list", RS_BASE_ROOT=str(passive.root))
+    Shell(place, holdfast, passive).run("profiles list", RS_BASE_ROOT=str(passive.root))
     expect([node.log_text().count("access_denied") for node in cluster.nodes] == before, "root's command was logged")
-
-
-if __name__ == "__main__":
-    run_apart([test_every_command, test_names_in_a_pair, test_root_is_not_logged_as_denied, test_root_on_a_passive_member],
-              sys.argv[1], os.path.abspath(sys.argv[2]), chosen=sys.argv[3:])

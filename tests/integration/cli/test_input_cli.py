@@ -1,16 +1,10 @@
-"""The CLI and the daemon read users' files as they were meant, or refuse them and change nothing.
-
-    input_cli.py DAEMON HOLDFAST [TEST...]
-"""
+"""The CLI and the daemon read users' files as they were meant, or refuse them and change nothing."""
 import base64
 import json
 import subprocess
-import sys
 
-import _paths  # noqa: F401
 from cluster_tools import expect, url_of
 from input_tools import contains, equal, status_of, write_file
-from pair_tools import run_apart
 from recovery_tools import Operator
 
 
@@ -223,9 +217,3 @@ def test_certificates(place, holdfast):
     contains(base64.b64decode(json.loads(operator.ok(node, "system", "certs", "get"))["Key"]), key)
     done = subprocess.run([holdfast, "-E", url_of(node), "--ca", place.path / "middle.crt", "info", "get"], env={}, capture_output=True)
     expect(done.returncode == 0, done.stderr)
-
-
-if __name__ == "__main__":
-    run_apart((test_documents, test_values, test_two_meanings, test_secure_values, test_secure_collections,
-               test_name_hints, test_strict_templates, test_settings, test_packs, test_certificates),
-              *sys.argv[1:3], chosen=sys.argv[3:])

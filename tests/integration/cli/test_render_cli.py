@@ -1,17 +1,13 @@
-"""`holdfast machines render` prints what a machine would get, and reports failures with the template's name and line.
-
-    render_cli.py DAEMON HOLDFAST
-"""
+"""`holdfast machines render` prints what a machine would get, and reports failures with the template's name and line."""
 import http.server
 import json
 import ssl
 import subprocess
-import sys
 import threading
 
-import _paths  # noqa: F401
-from cluster_tools import run_tests, url_of
-from harness import Workplace
+import pytest
+
+from cluster_tools import url_of
 from input_tools import contains, equal, write_file
 from timing import DEADLINE
 
@@ -39,6 +35,22 @@ class Author:
         status, out, err = self.run(*words, **options)
         equal((status, out), (1, ""))
         contains(err, saying)
+
+
+@pytest.fixture(scope="module")
+def author(module_place, holdfast):
+    return Author(module_place, holdfast)
+
+
+def test_older_server(author):
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(author.node.root / "server.crt", author.node.root / "server.key")
+    with http.server.HTTPServer(("127.0.0.1", 0), ServerWithoutRendering) as server:
+        server.socket = context.wrap_socket(server.socket, server_side=True)
+        threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
+        for kind in ("task", "template"):
+            author.fails("web-1", kind, "any", url=f"https://127.0.0.1:{server.server_port}", saying="needs Holdfast 0.4.0 or later")
+        server.shutdown()
 
 
 def test_one_template(author):
@@ -125,20 +137,3 @@ class ServerWithoutRendering(http.server.BaseHTTPRequestHandler):
 
     def log_message(self, *_):
         pass
-
-
-def test_older_server(author):
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-    context.load_cert_chain(author.node.root / "server.crt", author.node.root / "server.key")
-    with http.server.HTTPServer(("127.0.0.1", 0), ServerWithoutRendering) as server:
-        server.socket = context.wrap_socket(server.socket, server_side=True)
-        threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
-        for kind in ("task", "template"):
-            author.fails("web-1", kind, "any", url=f"https://127.0.0.1:{server.server_port}", saying="needs Holdfast 0.4.0 or later")
-        server.shutdown()
-
-
-if __name__ == "__main__":
-    with Workplace(sys.argv[1]) as workplace:
-        run_tests((test_older_server, test_one_template, test_lists, test_tokens, test_failures, test_upload),
-                  Author(workplace, sys.argv[2]))

@@ -1,23 +1,17 @@
-"""Commands have forms that may be repeated, and those still fail in an outage.
-
-    repeats.py DAEMON CLI [TEST...]
-"""
+"""Commands have forms that may be repeated, and those still fail in an outage."""
 import base64
 import os
 import subprocess
-import sys
 
-import _paths  # noqa: F401
 from apply_tools import Operator, proxy, refusal
 from cluster_harness import STEADY, Cluster
 from cluster_tools import expect
 from harness import skip_part
 from input_tools import contains, equal, status_of, write_file
-from pair_tools import run_apart
 
 
-def test_creating_and_deleting(place, binary):
-    operator = Operator(place, binary)
+def test_creating_and_deleting(place, holdfast):
+    operator = Operator(place, holdfast)
     write_file(place.path / "note", "text")
     for line in ("files upload note as folder/note", "files upload note", "kv put aa value", "profiles set global param aa to 1",
                  "contents upload 'meta: {Name: pack}'"):
@@ -37,9 +31,9 @@ def test_creating_and_deleting(place, binary):
     contains(operator.run("stages destroy none --if-exists", code=1), "ReadOnly")
 
 
-def test_cluster_commands(place, binary):
+def test_cluster_commands(place, holdfast):
     cluster = Cluster(place, count=1, extra=STEADY).start()
-    operator = Operator(place, binary, cluster.nodes[0])
+    operator = Operator(place, holdfast, cluster.nodes[0])
     address = cluster.consensus_addr(operator.node)
     for _ in range(2):
         report = operator.json(f"ha init --load-balancer {cluster.virtual} --address {address} --no-join-token")
@@ -51,8 +45,8 @@ def test_cluster_commands(place, binary):
         operator.run(f"ha address --remove {kept} --if-exists", code=1)
 
 
-def test_unchanged_password(place, binary):
-    operator = Operator(place, binary)
+def test_unchanged_password(place, holdfast):
+    operator = Operator(place, holdfast)
     operator.api.call("POST", "users", {"Name": "bob"})
     command = "users password bob - --if-changed"
     equal(operator.json(command, "first word\n"), {"Changed": True})
@@ -68,8 +62,8 @@ def test_unchanged_password(place, binary):
     equal(status_of(bob, "GET", "info"), 403)
 
 
-def test_password_cannot_be_guessed(place, binary):
-    operator = Operator(place, binary)
+def test_password_cannot_be_guessed(place, holdfast):
+    operator = Operator(place, holdfast)
     operator.account("bob", ("machines", "get"))
     operator.account("helper", ("users", "password"))
     helper = operator.node.client(authorization="Basic " + base64.b64encode(b"helper:password").decode())
@@ -82,24 +76,24 @@ def test_password_cannot_be_guessed(place, binary):
     equal(status_of(bob, "GET", "info"), 200)
 
 
-def test_help_and_version(place, binary):
-    operator = Operator(place, binary)
+def test_help_and_version(place, holdfast):
+    operator = Operator(place, holdfast)
     for command, option in (("version", "--version"), ("help", "--help"), ("help ha transfer", "ha transfer --help"),
                             ("help profiles delete", "profiles destroy --help")):
         equal(operator.run(command), operator.run(option))
     contains(operator.run("help profiles nothing", code=1), "has no command 'nothing'")
 
 
-def test_disabling_a_service(place, binary):
+def test_disabling_a_service(place, holdfast):
     """A script takes the place of systemctl."""
     if not os.path.exists("/bin/systemctl") or subprocess.run(["unshare", "-m", "true"], capture_output=True).returncode != 0:
         return skip_part("needs /bin/systemctl and a mount namespace")
     calls, broken, files = place.path / "calls", place.path / "broken", place.path / "etc/holdfast/services"
     script = f'#!/bin/sh\ncase $1 in is-*) exit 1;; esac\necho "$*" >> {calls}; test ! -e {broken}\n'
     write_file(place.path / "systemctl", script).chmod(0o755)
-    operator = Operator(place, binary)
+    operator = Operator(place, holdfast)
     operator.binary = write_file(place.path / "cli", f"""#!/bin/sh
-        RS_SERVICES_ROOT={place.path} exec unshare -m sh -c 'mount --bind systemctl /bin/systemctl && exec "$@"' - {binary} "$@"\n""")
+        RS_SERVICES_ROOT={place.path} exec unshare -m sh -c 'mount --bind systemctl /bin/systemctl && exec "$@"' - {holdfast} "$@"\n""")
     operator.binary.chmod(0o755)
     write_file(files / "db.yaml", "where: all\nrun: [/bin/sleep, '9']\n")
     write_file(files / "app.yaml", "where: all\nrun: [/bin/sleep, '9']\nafter: [db]\n")
@@ -113,8 +107,3 @@ def test_disabling_a_service(place, binary):
     equal(sorted(file.name for file in files.iterdir()), ["app.yaml.disabled", "db.yaml"])
     equal(calls.read_text().splitlines()[2:4], ["disable --now holdfast-run@db", "enable --now holdfast-run@db"])
     return None
-
-
-if __name__ == "__main__":
-    run_apart([test_creating_and_deleting, test_unchanged_password, test_password_cannot_be_guessed, test_help_and_version,
-               test_disabling_a_service, test_cluster_commands], sys.argv[1], os.path.abspath(sys.argv[2]), chosen=sys.argv[3:])

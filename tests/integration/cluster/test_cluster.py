@@ -1,15 +1,15 @@
 """Three and more daemons become a cluster, lose members, take them back (SEL, ENR, REM, CON, STA, WAL-03)."""
 import os
 import pathlib
-import sys
 import tempfile
 import threading
 import time
 
-import _paths  # noqa: F401
+import pytest
+
 from cluster_harness import STEADY, TRANSPORT, Cluster, node_serves
-from cluster_tools import expect, run_tests
-from harness import Workplace, wait_for
+from cluster_tools import expect
+from harness import wait_for
 from timing import figure, sized
 
 
@@ -19,8 +19,27 @@ def refusal(node, body, status):
     return data.decode()
 
 
+@pytest.fixture(scope="module")
+def cluster(module_place):
+    return Cluster(module_place, extra=sized(STEADY, ())).form()
+
+
+@pytest.fixture(scope="module")
+def spare(module_stack, cluster):
+    """It has its log on a disk of its own, as `--wal-root` is for."""
+    device = os.stat(tempfile.gettempdir()).st_dev
+    disk = next((path for path in ("/dev/shm", "/var/tmp") if os.path.isdir(path) and os.stat(path).st_dev != device), None)
+    log_folder = module_stack.enter_context(tempfile.TemporaryDirectory(dir=disk))
+    spare = cluster.add_node()
+    spare.wal = pathlib.Path(log_folder)
+    spare.extra += ["--wal-root", log_folder]
+    spare.start()
+    wait_for(lambda: node_serves(spare), 20, "the spare node to serve")
+    yield spare
+    spare.kill()  # before its log is removed
+
+
 def test_formation(cluster):
-    cluster.form()
     ids = [node.state_file()["ConsensusID"] for node in cluster.nodes]
     active = cluster.active()
     for node in cluster.nodes:
@@ -76,35 +95,6 @@ class Balancer(threading.Thread):
         expect(not self.two, f"VIP-13: sent to two of them at once: {self.two[:3]}")
 
 
-def test_balancer(cluster):
-    """VIP-13, PRE-13: one member is green, never two; a balancer that polls once a second finds the next one with its
-    first poll after a hand-over or a fail-over."""
-    balancer = Balancer(cluster)
-    balancer.start()
-    active = cluster.active()
-    wait_for(lambda: balancer.poll() == [active], 1, "VIP-13: the active one alone")
-    for _ in range(3):
-        name = cluster.active().client().call("POST", "system/passive")
-        wait_for(lambda: balancer.poll() == [cluster.node_of(name)], 1, "VIP-13: the next one, a second after a hand-over")
-    active = cluster.active()
-    active.kill()
-
-    def writes():
-        """As the balancer's clients: to the green one, when there is one."""
-        greens = balancer.poll()
-        if not greens:
-            return None
-        status, _, data = greens[0].client().request("POST", "/api/v3/profiles", {"Name": "through-it"})
-        expect(status == 201, f"VIP-13: a green one refuses a write: {status} {data[:200]}")
-        return greens[0]
-    found = wait_for(writes, 10, "VIP-13: a green one after the fail-over")
-    expect(found is not active, "VIP-13: another one after the fail-over")
-    wait_for(lambda: balancer.poll() == [found], 1, "VIP-13: one alone after the fail-over")
-    active.start()
-    expect(cluster.active() is found, "VIP-13: and it stays")
-    balancer.stop()
-
-
 def test_replication(cluster):
     active = cluster.active()
     for number in range(20):
@@ -114,6 +104,7 @@ def test_replication(cluster):
     wait_for(lambda: active.client().call("POST", "system/consensus/failOverSafe?waitFor=5s"), 6, "STA-07")
 
 
+@pytest.mark.after("test_replication")
 def test_equal_files(cluster):
     cluster.wait_equal_files(20, "WAL-03")
 
@@ -159,13 +150,36 @@ def test_transfer(cluster):
     expect(cluster.active() is cluster.node_of(name), "all agree on the new active")
 
 
-def test_refusals(cluster, log_folder):
-    """The spare node has its log on a disk of its own, as `--wal-root` is for."""
-    spare = cluster.add_node()
-    spare.wal = pathlib.Path(log_folder)
-    spare.extra += ["--wal-root", log_folder]
-    spare.start()
-    wait_for(lambda: node_serves(spare), 20, "the spare node to serve")
+def test_balancer(cluster):
+    """VIP-13, PRE-13: one member is green, never two; a balancer that polls once a second finds the next one with its
+    first poll after a hand-over or a fail-over."""
+    balancer = Balancer(cluster)
+    balancer.start()
+    active = cluster.active()
+    wait_for(lambda: balancer.poll() == [active], 1, "VIP-13: the active one alone")
+    for _ in range(3):
+        name = cluster.active().client().call("POST", "system/passive")
+        wait_for(lambda: balancer.poll() == [cluster.node_of(name)], 1, "VIP-13: the next one, a second after a hand-over")
+    active = cluster.active()
+    active.kill()
+
+    def writes():
+        """As the balancer's clients: to the green one, when there is one."""
+        greens = balancer.poll()
+        if not greens:
+            return None
+        status, _, data = greens[0].client().request("POST", "/api/v3/profiles", {"Name": "through-it"})
+        expect(status == 201, f"VIP-13: a green one refuses a write: {status} {data[:200]}")
+        return greens[0]
+    found = wait_for(writes, 10, "VIP-13: a green one after the fail-over")
+    expect(found is not active, "VIP-13: another one after the fail-over")
+    wait_for(lambda: balancer.poll() == [found], 1, "VIP-13: one alone after the fail-over")
+    active.start()
+    expect(cluster.active() is found, "VIP-13: and it stays")
+    balancer.stop()
+
+
+def test_refusals(cluster, spare):
     before = (spare.root / "ha-state.json").read_bytes()
     active = cluster.active(without=(spare,))
     peers = active.client().call("GET", "system/consensus/peers")
@@ -190,9 +204,9 @@ def test_refusals(cluster, log_folder):
     expect((spare.root / "ha-state.json").read_bytes() == before, "SEL-07: a refused enrolment changed the state")
     after = active.client().call("GET", "system/consensus/peers")
     expect(len(after) == len(peers), "ENR-10: the cluster changed")
-    return spare
 
 
+@pytest.mark.after("test_replication")
 def test_late_joiner(cluster, spare):
     own = spare.state_file()["ConsensusID"]
     spare.client().call("POST", "profiles", {"Name": "only-here"})
@@ -205,9 +219,10 @@ def test_late_joiner(cluster, spare):
     expect("even number" in warning, f"C-13: {warning}")
 
 
-def test_remove(cluster, node):
-    active = cluster.active(without=(node,))
-    own = node.state_file()["ConsensusID"]
+@pytest.mark.after("test_late_joiner")
+def test_remove(cluster, spare):
+    active = cluster.active(without=(spare,))
+    own = spare.state_file()["ConsensusID"]
     status, _, data = active.client().request(
         "DELETE", f"/api/v3/system/consensus/node/{active.state_file()['ConsensusID']}")
     expect(status == 409, f"REM-04: {status} {data!r}")
@@ -219,26 +234,12 @@ def test_remove(cluster, node):
     active.client().call("DELETE", f"system/consensus/node/{own}")
     peers = active.client().call("GET", "system/consensus/peers")
     expect(own not in [peer["ConsensusID"] for peer in peers], "REM-01")
-    cluster.enroll(node, active)
-    expect(node.state_file()["ConsensusID"] == own, "HST-15 after REM-09")
+    cluster.enroll(spare, active)
+    expect(spare.state_file()["ConsensusID"] == own, "HST-15 after REM-09")
     peers = active.client().call("GET", "system/consensus/peers")
     expect(own in [peer["ConsensusID"] for peer in peers], "REM-09")
 
 
-def main():
-    device = os.stat(tempfile.gettempdir()).st_dev
-    disk = next((path for path in ("/dev/shm", "/var/tmp") if os.path.isdir(path) and os.stat(path).st_dev != device), None)
-    with Workplace(sys.argv[1]) as workplace, tempfile.TemporaryDirectory(dir=disk) as log_folder:
-        cluster = Cluster(workplace, extra=sized(STEADY, ()))
-        run_tests((test_formation, test_replication, test_equal_files, test_kill_active, test_transfer, test_balancer), cluster)
-        spare = test_refusals(cluster, log_folder)
-        print("test_refusals", flush=True)
-        test_late_joiner(cluster, spare)
-        print("test_late_joiner", flush=True)
-        test_remove(cluster, spare)
-        print("test_remove", flush=True)
-        test_equal_files(cluster)
-
-
-if __name__ == "__main__":
-    main()
+@pytest.mark.after("test_remove")
+def test_equal_files_after_a_return(cluster):
+    test_equal_files(cluster)

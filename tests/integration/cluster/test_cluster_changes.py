@@ -1,7 +1,5 @@
 """`ha address`, `ha leave` and `ha dissolve` on a cluster that is written to (C-18, B-16): no write is lost. With --real-address
 (root) the address is on a link, by netlink and by a script: it never has two holders.
-
-usage: cluster_changes.py HOLDFASTD HOLDFAST [--real-address]
 """
 import contextlib
 import copy
@@ -9,14 +7,14 @@ import itertools
 import pathlib
 import shutil
 import signal
-import sys
 import tempfile
 import threading
 import uuid
 
-import _paths  # noqa: F401
+import pytest
+
 from cluster_harness import STEADY, Cluster, serve
-from cluster_tools import Cli, expect, own_id, peer_ids, peers, quietly, run_tests, wait_member
+from cluster_tools import Cli, expect, own_id, peer_ids, peers, quietly, wait_member
 from harness import USER, Workplace, wait_for
 from members_differ import SCRIPT, hand_over
 from steady import freeze
@@ -61,7 +59,20 @@ def wait_address(nodes, address):
     wait_for(lambda: all(node.state_file()["VirtAddr"] == address for node in nodes), 30, f"{address} in each ha-state.json")
 
 
-def address(cli, cluster):
+@pytest.fixture(scope="module")
+def cluster(module_place):
+    cluster = Cluster(module_place, extra=STEADY).form()
+    for node in cluster.nodes:
+        wait_member(cluster, node)
+    return cluster
+
+
+@pytest.fixture(scope="module")
+def cli(module_place, holdfast):
+    return Cli(holdfast, module_place.path / "home")
+
+
+def test_address(cli, cluster):
     """C-18: all members must be able to go on with it, and say so."""
     active = cluster.active()
     passive, other = (node for node in cluster.nodes if node is not active)
@@ -84,7 +95,7 @@ def address(cli, cluster):
         expect(cli.ha(node, "address", "192.0.2.9")["Before"] == "192.0.2.9", "it may be repeated")
 
 
-def leave_and_dissolve(cli, cluster):
+def test_leave_and_dissolve(cli, cluster):
     """C-18: the active one leaves, then another; the last stands alone with all data, and with its users' tokens."""
     first = cluster.active()
     second, last = (node for node in cluster.nodes if node is not first)
@@ -131,7 +142,9 @@ def leave_and_dissolve(cli, cluster):
         wait_for(lambda n=node: n.state_file()["HaID"] == "second", 30, "its name")
 
 
-def real_address(daemon, binary):
+@pytest.mark.root
+@pytest.mark.apart
+def test_real_address(holdfastd, holdfast):
     """C-18, B-16: node 2 carries it by a script. The holder takes the old one off before it puts the new one on."""
     folder = pathlib.Path(tempfile.mkdtemp(dir="/run", prefix="holdfast-test-"))  # others may not write there
     folder.chmod(0o755)
@@ -141,8 +154,8 @@ def real_address(daemon, binary):
     with contextlib.ExitStack() as stack:
         stack.callback(shutil.rmtree, folder)
         rig = stack.enter_context(Rig())
-        workplace = stack.enter_context(Workplace(daemon))
-        cluster, cli = VipCluster(rig, workplace), Cli(binary, workplace.path / "home")
+        workplace = stack.enter_context(Workplace(holdfastd))
+        cluster, cli = VipCluster(rig, workplace), Cli(holdfast, workplace.path / "home")
         for node in cluster.nodes:
             cluster.enroll(node.start(), str(script) if node.k == 2 else "")
         one, two, three = cluster.nodes
@@ -178,19 +191,3 @@ def real_address(daemon, binary):
             holds(new)
         for vip, watch in watches.items():
             expect(not watch.overlap()[1], f"C-18: {vip} had two holders: {watch.overlap()}")
-
-
-def main():
-    daemon, binary = sys.argv[1:3]
-    if "--real-address" in sys.argv:
-        run_tests([real_address], daemon, binary)
-        return
-    with Workplace(daemon) as workplace:
-        cluster = Cluster(workplace, extra=STEADY).form()
-        for node in cluster.nodes:
-            wait_member(cluster, node)
-        run_tests([address, leave_and_dissolve], Cli(binary, workplace.path / "home"), cluster)
-
-
-if __name__ == "__main__":
-    main()

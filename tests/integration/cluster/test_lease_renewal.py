@@ -1,18 +1,16 @@
-"""Cluster commands that reach the leader between the expiry of its lease and the renewal.
-
-    lease_renewal.py DAEMON HOLDFAST [TEST...]
-"""
+"""Cluster commands that reach the leader between the expiry of its lease and the renewal."""
 import concurrent.futures
 import contextlib
 import signal
-import sys
 
-import _paths  # noqa: F401
+import pytest
+
 from cluster_harness import Cluster
 from cluster_tools import expect, own_id, wait_member
 from harness import wait_for
-from pair_tools import run_apart
 from steady import freeze
+
+pytestmark = pytest.mark.heavy
 
 KEEP_LEADER = ("--election-timeout", "60s")
 
@@ -45,7 +43,7 @@ def call_before_renewal(leader, followers, node, *request):
         return response.result()
 
 
-def test_enroll(place, _):
+def test_enroll(place):
     cluster = formed(place, 2)
     leader, follower = cluster.nodes
     joiner = cluster.add_node().start()
@@ -53,43 +51,39 @@ def test_enroll(place, _):
     wait_member(cluster, joiner)
 
 
-def test_remove(place, _):
+def test_remove(place):
     leader, *followers = formed(place, 3).nodes
     call_before_renewal(leader, followers, leader, "DELETE", f"system/consensus/node/{own_id(followers[0])}")
     wait_for(lambda: len(leader.client().call("GET", "system/consensus/peers")) == 2, 10, "the removal")
 
 
-def test_switchover(place, _):
+def test_switchover(place):
     cluster = formed(place, 3)  # the founder casts no vote for one election timeout after its start
     leader, *followers = cluster.nodes
     call_before_renewal(leader, followers, leader, "POST", f"system/consensus/transfer/{own_id(followers[0])}")
     expect(cluster.active() is followers[0], "the role did not move")
 
 
-def test_leave(place, _):
+def test_leave(place):
     leader, *followers = formed(place, 3).nodes
     call_before_renewal(leader, followers, leader, "POST", "system/consensus/leave", {})
     wait_for(lambda: len(followers[0].client().call("GET", "system/consensus/peers")) == 2, 10, "the removal")
 
 
-def test_rotate(place, _):
+def test_rotate(place):
     leader, follower = formed(place, 2).nodes
     root = leader.state_file()["Roots"][0]
     call_before_renewal(leader, [follower], leader, "POST", "system/consensus/rotate", {})
     wait_for(lambda: leader.state_file()["Roots"][0] != root, 10, "a new root")
 
 
-def test_relayed_ticket(place, _):
+def test_relayed_ticket(place):
     leader, relay, *others = formed(place, 4).nodes
     expect(call_before_renewal(leader, others, relay, "POST", "system/consensus/ticket", {}), "no ticket")
 
 
-def test_no_renewal(place, _):
+def test_no_renewal(place):
     leader, follower = formed(place, 2).nodes
     with expired_lease(leader, [follower]):
         status, _, body = leader.client().request("POST", "/api/v3/system/consensus/ticket", {})
     expect(status == 503 and b"no active node" in body, (status, body))
-
-
-if __name__ == "__main__":
-    run_apart([test for name, test in list(globals().items()) if name.startswith("test_")], *sys.argv[1:3], chosen=sys.argv[3:])

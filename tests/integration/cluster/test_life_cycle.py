@@ -1,7 +1,5 @@
 """Runs `status` and every `ha` command in every life cycle state, also after a restart and without the peers, and then takes
 each way out of that state.
-
-    life_cycle.py DAEMON CLI [TEST...]
 """
 import concurrent.futures
 import json
@@ -10,16 +8,18 @@ import re
 import shlex
 import shutil
 import subprocess
-import sys
 
-import _paths  # noqa: F401
+import pytest
+
 from cluster_harness import Cluster, serve
 from cluster_tools import Cli, expect, own_id, peer_ids, quietly, url_of, wait_member
 from harness import PASSWORD, USER, wait_for
 from life_cycle_table import COMMANDS, NEVER_WHEN_REMOVED, WAY_OUT, expected
-from pair_tools import options, pair, run_apart, wait_whole
+from pair_tools import options, pair, wait_whole
 from steady import STEADY_ACTIVE, freeze
 from timing import DEADLINE, SOAK
+
+pytestmark = pytest.mark.apart
 
 POSTRM = pathlib.Path(__file__).resolve().parents[3] / "tools/package/debian/holdfastd.postrm"
 BALANCER = "127.255.0.200"
@@ -151,8 +151,9 @@ def holds(folder, text):
     return any(text.encode() in path.read_bytes() for path in folder.rglob("*") if path.is_file())
 
 
-def test_alone(place, binary):
-    site = Site(place, binary, 1)
+@pytest.mark.heavy
+def test_alone(place, holdfast):
+    site = Site(place, holdfast, 1)
     node, = site.nodes
     listed = set(re.findall(r"^  (\w[\w-]*) ", site.ok(node, "ha --help").split("Subcommands:")[1].split("Examples:")[0], re.M))
     expect(listed == {one.split()[1] for one in COMMANDS if one.startswith("ha ")}, f"the table must have each of {sorted(listed)}")
@@ -177,8 +178,9 @@ def test_alone(place, binary):
     wait_for(lambda: not (restored.root / "raft/restored").exists(), 5, "the record of the restore to go")
 
 
-def test_paired(place, binary):
-    site = Site(place, binary, 1)
+@pytest.mark.heavy
+def test_paired(place, holdfast):
+    site = Site(place, holdfast, 1)
     first, second = pair(place)
     site.check(first, "paired")
     site.check(second, "paired standby")
@@ -223,8 +225,9 @@ def stop_while_joining(site, founder, node):
     raise AssertionError("the join finished too soon every time")
 
 
-def test_joining(place, binary):
-    site = Site(place, binary, 2)
+@pytest.mark.heavy
+def test_joining(place, holdfast):
+    site = Site(place, holdfast, 2)
     founder, node = site.nodes
     site.ok(founder, f"{INIT} --name ours")
     node.client().call("PUT", "kv/before-the-join", "its value")
@@ -243,8 +246,8 @@ def form(site):
     return first, second
 
 
-def test_member(place, binary):
-    site = Site(place, binary, 2)
+def test_member(place, holdfast):
+    site = Site(place, holdfast, 2)
     first, second = form(site)
     site.check(second, "member")
     second.kill()
@@ -281,9 +284,9 @@ def serves_nothing(node):
     expect(node.client().request("GET", "/health/active")[0] == 503, "a removed node is active")
 
 
-def test_killed_at_once(place, binary):
+def test_killed_at_once(place, holdfast):
     """Nodes that are killed as soon as a join returns have their users and data at a start without a leader."""
-    site = Site(place, binary, 2)
+    site = Site(place, holdfast, 2)
     first, second = site.nodes
     site.ok(first, f"{INIT} --name ours")
     token = site.new_token(first)
@@ -298,8 +301,9 @@ def test_killed_at_once(place, binary):
         node.kill()
 
 
-def test_removed(place, binary):
-    site = Site(place, binary, 2)
+@pytest.mark.heavy
+def test_removed(place, holdfast):
+    site = Site(place, holdfast, 2)
     first, second = form(site)
     site.ok(second, "ha leave")
     second.kill()  # the record precedes the response
@@ -327,8 +331,9 @@ def test_removed(place, binary):
     expect(second.client().request("GET", "/api/v3/kv/of-the-cluster")[0] == 404, "its new cluster has the former one's data")
 
 
-def test_removed_while_down(place, binary):
-    site = Site(place, binary, 3)
+@pytest.mark.heavy
+def test_removed_while_down(place, holdfast):
+    site = Site(place, holdfast, 3)
     first, second, third = site.nodes
     site.ok(first, f"{INIT} --name ours")
     for node in (second, third):
@@ -363,8 +368,3 @@ def test_removed_while_down(place, binary):
     third.start()
     wait_state(third, "member")
     wait_for(lambda: quietly(lambda: third.client().request("GET", "/api/v3/kv/of-the-cluster")[0] == 200), 20, "it to serve its data")
-
-
-if __name__ == "__main__":
-    run_apart((test_alone, test_paired, test_joining, test_member, test_killed_at_once, test_removed, test_removed_while_down),
-              *sys.argv[1:3], chosen=sys.argv[3:])

@@ -1,17 +1,11 @@
-"""Options that are set after the first start, settings that must agree, names, and a drain through restarts.
-
-usage: site_settings.py HOLDFASTD HOLDFAST CLOCK_SHIFT_LIBRARY [TEST...]
-"""
+"""Options that are set after the first start, settings that must agree, names, and a drain through restarts."""
 import json
-import os
 import re
-import sys
 
-import _paths  # noqa: F401
 from cluster_harness import Cluster
 from cluster_tools import Cli, expect, own_id, quietly
 from harness import wait_for
-from pair_tools import options, run_apart, start_pair, wait_whole
+from pair_tools import options, start_pair, wait_whole
 from steady import STEADY_ACTIVE
 from trust_tools import Clock
 
@@ -37,7 +31,7 @@ def findings(cli, node, rule):
     return [one["What"] for one in json.loads(out or "{}").get("Findings", []) if one["Rule"] == rule]
 
 
-def late_options(place):
+def test_late_options(place):
     node = place.node().start()
     before = node.state_file()
     address = f"{node.address}:{node.consensus_port}"
@@ -60,7 +54,7 @@ def late_options(place):
     expect("has no effect" not in node.log_text(), "an option that applied was reported as ignored")
 
 
-def node_ids(place):
+def test_node_ids(place):
     """The nodes share this host's MAC addresses and name."""
     def id_of(node):
         return wait_for(lambda: quietly(lambda: node.client().call("GET", "info")), 20, "info")["id"]
@@ -72,7 +66,7 @@ def node_ids(place):
     ids = [id_of(first), id_of(second)]
     restart(second)
     expect(ids[0] != ids[1] == id_of(second), f"{ids}")
-    cli = Cli(HOLDFAST, place.path / "home")
+    cli = Cli(place.holdfast, place.path / "home")
     shared = wait_for(lambda: findings(cli, first, "name-shared"), 20, "the finding about the shared name")
     expect(own_id(first) in shared[0] and own_id(second) in shared[0], shared)
 
@@ -85,11 +79,11 @@ def node_ids(place):
     expect(status == 422 and b"--drp-id" in text and b"ha remove" not in text, f"{status} {text}")
 
 
-def drain_lasts(place):
-    cli = Cli(HOLDFAST, place.path / "home")
+def test_drain_lasts(place, clock_shift):
+    cli = Cli(place.holdfast, place.path / "home")
     cluster = Cluster(place, 3, STEADY_ACTIVE)
     first, second, _ = cluster.nodes
-    clock = Clock(CLOCK_SHIFT, place.path)
+    clock = Clock(clock_shift, place.path)
     second.wrapper = clock.wrapper
     cluster.form()
 
@@ -121,8 +115,8 @@ def drain_lasts(place):
     expect(not drained_after_restart() and "drain.json is corrupt" in second.log_text(), "a corrupt file")
 
 
-def pair_settings(place):
-    cli = Cli(HOLDFAST, place.path / "home")
+def test_pair_settings(place):
+    cli = Cli(place.holdfast, place.path / "home")
     first = place.node("first", extra=options(extra=["--drp-id", "one"]))
     second = place.node("second", extra=options(first, ["--drp-id", "two"]))
     start_pair(first, second)
@@ -135,8 +129,3 @@ def pair_settings(place):
     wait_whole(first, second)
     mixed = findings(cli, first, "settings-mixed")
     expect(mixed == ["--ha-sync is bounded on one but strict on two; --tls-min-version is 1.2 on one but 1.3 on two"], mixed)
-
-
-if __name__ == "__main__":
-    DAEMON, HOLDFAST, CLOCK_SHIFT = map(os.path.abspath, sys.argv[1:4])
-    run_apart([late_options, node_ids, drain_lasts, pair_settings], DAEMON, chosen=sys.argv[4:])

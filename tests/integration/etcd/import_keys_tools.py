@@ -8,7 +8,6 @@ import random
 import select
 import socket
 import subprocess
-import sys
 import threading
 
 import _paths  # noqa: F401
@@ -17,7 +16,6 @@ from harness import USER, free_port, wait_for
 from input_tools import contains, equal
 from timing import DEADLINE
 
-HOLDFAST = os.path.abspath(sys.argv[2])
 KIB, MIB = 1 << 10, 1 << 20
 
 
@@ -108,7 +106,7 @@ class Valve:
 
 class Target:
     def __init__(self, place, node):
-        self.node, self.cli = node, Cli(HOLDFAST, place.path / "home")
+        self.node, self.cli = node, Cli(place.holdfast, place.path / "home")
         self.gateway = Gateway(node.address, free_port(node.address))
         node.extra += ["--etcd-local", f"{node.address}:{self.gateway.port}", "--etcd-local-user", USER]
 
@@ -135,7 +133,7 @@ class Target:
         """Yields (process, valve) when some keys have arrived and the rest is held back."""
         valve = Valve(source, budget)
         # A preexec_fn would make Python use fork(), whose handler in gRPC 1.51 can wait for ever while a stream is open.
-        command = ["env", "--default-signal=INT", HOLDFAST, "etcd", "import", valve.url, *options]
+        command = ["env", "--default-signal=INT", self.cli.binary, "etcd", "import", valve.url, *options]
         with subprocess.Popen(command, env=self.cli.variables(through or self.node), text=True, stdout=subprocess.PIPE,
                               stderr=subprocess.PIPE) as process:
             try:

@@ -1,16 +1,13 @@
-"""Who may do what on the etcd ports: logins, claims, certificates, revocations and the cleartext port.
-
-    access.py DAEMON [TEST...]
-"""
+"""Who may do what on the etcd ports: logins, claims, certificates, revocations and the cleartext port."""
 import itertools
 import socket
 import subprocess
-import sys
 
-import _paths  # noqa: F401
-from cluster_tools import expect, run_tests
+import pytest
+
+from cluster_tools import expect
 from etcd_tools import DENIED, UNAVAILABLE, Gateway, Grpc, Stream, by_role, encoded, etcd_cluster, etcd_port, patiently, prefix, refusal
-from harness import PASSWORD, USER, Workplace, free_port
+from harness import PASSWORD, USER, free_port
 from input_tools import contains, equal, replace, status_of
 from timing import DEADLINE
 
@@ -49,6 +46,17 @@ def certificate(folder, name, subject, authority=None, *extensions):
     openssl(folder, "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", subject,
             "-keyout", f"{name}.key", "-out", f"{name}.crt", *signer, *(word for one in extensions for word in ("-addext", one)))
     return {"user": None, "key": (folder / f"{name}.key").read_bytes(), "certificate": (folder / f"{name}.crt").read_bytes()}
+
+
+@pytest.fixture(scope="module")
+def cluster(module_place):
+    certificate(module_place.path, "ca", "/CN=ca")
+    return etcd_cluster(module_place, "--etcd-client-ca", str(module_place.path / "ca.crt"))
+
+
+@pytest.fixture(scope="module")
+def admin(cluster):
+    return Grpc.of(cluster.active())
 
 
 def test_login(cluster, admin):
@@ -115,7 +123,7 @@ def test_transactions(cluster, admin):
     expect(client.call("Txn", compare=[prefix(b"/txn/")], success=[own]).succeeded, "a transaction within the prefix")
 
 
-def test_leases(cluster, _):
+def test_leases(cluster):
     owner, other = (account(cluster, ("*", f"/{name}/*")) for name in ("mine", "yours"))
     lease = owner.call("LeaseGrant", TTL=600).ID
     for key in (b"/mine/1", b"/mine/2"):
@@ -156,7 +164,7 @@ def test_revocation_reaches_open_streams(cluster, admin):
     contains(refusal(client.watch(key=b"quiet").receive).text, "expired")
 
 
-def test_certificates(cluster, _):
+def test_certificates(cluster):
     folder, node = cluster.workplace.path, by_role(cluster)[1]
     account(cluster, ("*", "/cert/*"), name="holder")
     client = Grpc.of(node, **certificate(folder, "good", "/O=site/CN=holder", "ca"))
@@ -195,7 +203,7 @@ def test_cleartext(cluster, admin):
     equal(admin.get(b"/local/1"), b"one")
 
 
-def test_options(cluster, _):
+def test_options(cluster):
     place, port = cluster.workplace, str(free_port())
     (place.path / "empty.pem").write_text("no certificate")
     for words, text in ((["--etcd-local", "0.0.0.0:1", "--etcd-local-user", USER], "loopback"),
@@ -208,11 +216,3 @@ def test_options(cluster, _):
         node = place.node(f"refused{next(NUMBERS)}", extra=words).start(wait=False)
         expect(node.wait_end(10) != 0, f"the daemon accepted {words}")
         contains(node.log_text(), text)
-
-
-if __name__ == "__main__":
-    with Workplace(sys.argv[1]) as workplace:
-        certificate(workplace.path, "ca", "/CN=ca")
-        members = etcd_cluster(workplace, "--etcd-client-ca", str(workplace.path / "ca.crt"))
-        run_tests([test_login, test_ranges, test_transactions, test_leases, test_revocation_reaches_open_streams, test_certificates,
-                   test_cleartext, test_options], members, Grpc.of(members.active()), chosen=sys.argv[2:])

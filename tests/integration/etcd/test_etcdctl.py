@@ -1,17 +1,19 @@
-"""Debian's etcdctl against three members with TLS and a login, through a failover.
-
-    etcdctl.py DAEMON [TEST...]
-"""
+"""Debian's etcdctl against three members with TLS and a login, through a failover."""
 import json
 import signal
-import sys
 
-import _paths  # noqa: F401
-from cluster_tools import expect, run_tests
+import pytest
+
+from cluster_tools import expect
 from etcd_tools import Etcdctl, Grpc, by_role, etcd_cluster, etcd_port, patiently, prefix
-from harness import Workplace, wait_for
+from harness import wait_for
 from input_tools import contains, equal
 from pair_tools import metric
+
+
+@pytest.fixture(scope="module")
+def cluster(module_place):
+    return etcd_cluster(module_place)
 
 
 def test_keys_and_leases(place, cluster):
@@ -73,9 +75,3 @@ def test_lock_and_elect_survive_a_failover(place, cluster):
             leader.send_signal(signal.SIGINT)
             wait_for(lambda: waiter.lines() and "second" in rival.lines() and "second" in observer.lines(), 10, "the successors")
     contains(other.ok("lock", "other", "echo", "inside"), "inside")
-
-
-if __name__ == "__main__":
-    with Workplace(sys.argv[1]) as workplace:
-        run_tests([test_keys_and_leases, test_members, test_lock_and_elect_survive_a_failover], workplace, etcd_cluster(workplace),
-                  chosen=sys.argv[2:])

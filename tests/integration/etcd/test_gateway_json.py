@@ -1,14 +1,11 @@
-"""How the gateway reads JSON. Each body either has the effect of a plain one, or gets 400 and changes nothing.
-
-usage: gateway_json.py HOLDFASTD
-"""
+"""How the gateway reads JSON. Each body either has the effect of a plain one, or gets 400 and changes nothing."""
 import json
-import sys
 
-import _paths  # noqa: F401
-from cluster_tools import expect, quietly, run_tests
+import pytest
+
+from cluster_tools import expect, quietly
 from etcd_tools import Gateway
-from harness import USER, Workplace, free_port, wait_for
+from harness import USER, free_port, wait_for
 
 ALL = '"key":"AA==","range_end":"AA=="'
 WRITE = '{"request_put":{"key":"eA=="}}'
@@ -106,6 +103,14 @@ def differences(gateway, rows):
                 yield f"{place[1] % text!a:.150}: {found[:2]}"
 
 
+@pytest.fixture(scope="module")
+def gateway(module_place):
+    port = free_port()
+    module_place.node(extra=["--etcd-local", f"127.0.0.1:{port}", "--etcd-local-user", USER]).start()
+    wait_for(lambda: quietly(lambda: Gateway("127.0.0.1", port, tls=False).request("kv/txn")[0] == 200), 30, "the etcd port")
+    return Gateway("127.0.0.1", port, tls=False)
+
+
 def test_spellings(gateway):
     found = list(differences(gateway, AS_ETCD + MORE_LENIENT + STRICTER))
     expect(not found, "\n".join(found))
@@ -116,11 +121,3 @@ def test_errors_name_the_field_but_no_value(gateway):
                               ("auth/authenticate", '{"password":hunter2}', "password")):
         message = gateway.request(path, body)[1]["message"]
         expect(field in message and "hunter2" not in message, message)
-
-
-if __name__ == "__main__":
-    with Workplace(sys.argv[1]) as workplace:
-        port = free_port()
-        workplace.node(extra=["--etcd-local", f"127.0.0.1:{port}", "--etcd-local-user", USER]).start()
-        wait_for(lambda: quietly(lambda: Gateway("127.0.0.1", port, tls=False).request("kv/txn")[0] == 200), 30, "the etcd port")
-        run_tests([test_spellings, test_errors_name_the_field_but_no_value], Gateway("127.0.0.1", port, tls=False))

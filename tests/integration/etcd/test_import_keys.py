@@ -1,18 +1,15 @@
-"""`holdfast etcd import` from Debian's etcd, and how the CLI shows the keyspace.
-
-usage: import_keys.py HOLDFASTD HOLDFAST [TEST...]
-"""
+"""`holdfast etcd import` from Debian's etcd, and how the CLI shows the keyspace."""
 import functools
 import json
 import random
 import signal
-import sys
 
-import _paths  # noqa: F401
+import pytest
+
 import pair_tools
 from cluster_harness import STEADY, Cluster
-from cluster_tools import expect, quietly, run_tests, select_tests, url_of, wait_member
-from harness import Workplace, free_port, need_program, wait_for
+from cluster_tools import expect, quietly, url_of, wait_member
+from harness import free_port, need_program, wait_for
 from import_keys_tools import KIB, Target, certificate, encoded, etcd, fill
 from input_tools import contains, equal
 from timing import DEADLINE
@@ -27,7 +24,12 @@ def etcd_lines(cli, node, *words):
     return [line for line in out.splitlines() if line.startswith(" etcd ")]
 
 
-def exact_copy(place):
+@pytest.fixture(autouse=True, scope="module")
+def programs():
+    need_program("etcd")
+
+
+def test_exact_copy(place):
     """Small keys come first, so that the page with the large values exceeds the client's limit."""
     target, dice = Target(place, place.node()), random.Random(1)
     target.node.start()
@@ -54,7 +56,7 @@ def exact_copy(place):
     wait_for(lambda: f"{len(keys)} keys, 3 leases" in "".join(etcd_lines(target.cli, target.node)), 10, "the line in status")
 
 
-def failures(place):
+def test_failures(place):
     target = Target(place, place.node())
     target.node.start()
     target.refuses([f"http://127.0.0.1:{free_port()}"], "cannot reach")
@@ -86,7 +88,7 @@ def failures(place):
         expect(target.gateway.content() == source.content(), "the repeated import differs")
 
 
-def credentials(place):
+def test_credentials(place):
     make = functools.partial(certificate, place)
     authority = ("-addext", "basicConstraints=CA:TRUE")
     ca, other, issued = make("ca", *authority)[0], make("other", *authority), ("-CA", "ca.crt", "-CAkey", "ca.key")
@@ -122,7 +124,7 @@ def credentials(place):
         equal(target.gateway.content(), content)
 
 
-def failover(place):
+def test_failover(place):
     """The CLI's member is the active one and dies, the source drops its connection, and a lease ends. Then a backup is restored."""
     cluster = Cluster(place, extra=STEADY)
     targets = [Target(place, node) for node in cluster.nodes]
@@ -158,7 +160,7 @@ def failover(place):
     equal(target.run("etcd", "status", "--consistency", "local")["Keys"], 97)
 
 
-def visibility(place):
+def test_visibility(place):
     """Without a port, `status` shows only a keyspace that has keys. A nearly full one is a finding."""
     def restart(options):
         node.terminate()
@@ -192,7 +194,7 @@ def visibility(place):
     wait_for(lambda: "not served by this member" in "".join(etcd_lines(cli, node)), 10, "the line in status")
 
 
-def diverged(place):
+def test_diverged(place):
     """The old active node of a pair had only etcd writes of its own."""
     old = place.node("old", extra=pair_tools.options())
     new = place.node("new", extra=pair_tools.options(old))
@@ -216,10 +218,3 @@ def diverged(place):
     contains(error, "3 change(s) of etcd keys were lost")
     code, out, error = target.cli.run(new, "ha", "diverged", listed["File"], "--apply")
     expect(code == 0 and all(row["Result"].startswith("lost") for row in json.loads(out)) and "etcd" in error, f"{out}{error}")
-
-
-if __name__ == "__main__":
-    need_program("etcd")
-    for test in select_tests([exact_copy, failures, credentials, failover, visibility, diverged], sys.argv[3:]):
-        with Workplace(sys.argv[1]) as workplace:
-            run_tests([test], workplace)

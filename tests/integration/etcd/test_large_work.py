@@ -1,16 +1,14 @@
-"""Large pages, long keys and large deletions, also through failovers and restores. Pipelined writes.
+"""Large pages, long keys and large deletions, also through failovers and restores. Pipelined writes."""
+import pytest
 
-    large_work.py DAEMON CLI [TEST...]
-"""
-import sys
-
-import _paths  # noqa: F401
 from cluster_tools import expect
 from etcd_tools import MESSAGES, Gateway, Grpc, by_role, encoded, etcd_cluster, etcd_options, etcd_port, fill, patiently, prefix
 from harness import wait_for
 from input_tools import equal
-from pair_tools import options, run_apart, start_pair
+from pair_tools import options, start_pair
 from recovery_tools import Operator
+
+pytestmark = pytest.mark.heavy
 
 MANY = 60_000
 
@@ -26,7 +24,7 @@ def streamed(client, **fields):
     return whole
 
 
-def test_large_page(place, _):
+def test_large_page(place):
     node = place.node(extra=etcd_options()).start()
     client = Grpc.of(node)
     values = [bytes([number]) * 1_000_000 for number in range(140)]
@@ -39,7 +37,7 @@ def test_large_page(place, _):
     expect([one["value"] for one in text["kvs"]] == list(map(encoded, values[:5])) and text["count"] == "140", "the JSON differs")
 
 
-def test_long_keys_in_a_pair(place, cli):
+def test_long_keys_in_a_pair(place, holdfast):
     first = place.node("first", extra=options(extra=etcd_options()))
     first, second = start_pair(first, place.node("second", extra=options(first, etcd_options())))
     client, names = Grpc.of(second), [b"k" * size for size in (1100, 10_000, 32_768)]
@@ -48,7 +46,7 @@ def test_long_keys_in_a_pair(place, cli):
         client.put(name, lease=lease)
     equal(watch.events(1)[0].kv.key, names[-1])
     equal(streamed(client, limit=2, **prefix(b"k")), client.call("Range", limit=2, **prefix(b"k")))
-    operator, restored = Operator(place, cli), place.node("restored", extra=etcd_options())
+    operator, restored = Operator(place, holdfast), place.node("restored", extra=etcd_options())
     operator.backup(first)
     operator.ok(None, "restore", operator.folder, "--base-root", restored.root)
     equal(list(Grpc.of(restored.start()).call("LeaseTimeToLive", ID=lease, keys=True).keys), names)
@@ -74,13 +72,13 @@ def stop_within_a_deletion(node):
     raise AssertionError("no deletion was interrupted")
 
 
-def test_interrupted_deletion(place, cli):
+def test_interrupted_deletion(place, holdfast):
     active, follower, _ = by_role(etcd_cluster(place))
     stop_within_a_deletion(active)
     client = Grpc.of(follower)
     equal((count_of(client), count_of(client, serializable=True)), (MANY, MANY))
     watch = client.watch(**prefix(b"/many/"))
-    operator, restored = Operator(place, cli), place.node("restored", extra=etcd_options())
+    operator, restored = Operator(place, holdfast), place.node("restored", extra=etcd_options())
     operator.backup(active)
     active.kill()
     equal(wait_for(lambda: {count_of(client)} - {MANY}, 30, "the next active member to finish"), {0})
@@ -90,7 +88,7 @@ def test_interrupted_deletion(place, cli):
     equal(count_of(Grpc.of(restored.start())), 0)
 
 
-def test_pipelined_writes(place, _):
+def test_pipelined_writes(place):
     """A put is proposed while earlier ones wait for their commit, and a failed compare waits for what it has seen."""
     active, *followers = by_role(etcd_cluster(place))
     client = Grpc.of(active)
@@ -109,8 +107,3 @@ def test_pipelined_writes(place, _):
     for node in followers:
         node.client().call("POST", "system/actors/log_writer/resume")
     equal([call.result().header.revision - first for call in calls], [1, 2, 3, 3])
-
-
-if __name__ == "__main__":
-    run_apart([test_large_page, test_long_keys_in_a_pair, test_interrupted_deletion, test_pipelined_writes],
-              *sys.argv[1:3], chosen=sys.argv[3:])

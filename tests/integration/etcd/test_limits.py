@@ -1,18 +1,15 @@
-"""Bad and excessive input on the etcd port, and clients that do not read.
-
-    limits.py DAEMON [TEST...]
-"""
+"""Bad and excessive input on the etcd port, and clients that do not read."""
 import collections
 import contextlib
 import json
 import socket
 import struct
-import sys
 
-import _paths  # noqa: F401
-from cluster_tools import expect, run_tests
+import pytest
+
+from cluster_tools import expect
 from etcd_tools import MESSAGES, Gateway, Grpc, Stream, encoded, fill, patiently, prefix, refusal
-from harness import USER, Workplace, free_port, wait_for
+from harness import USER, free_port, wait_for
 from input_tools import contains, equal
 from pair_tools import metric
 from space_tools import MIB, peak_grows_less
@@ -21,6 +18,8 @@ from timing import DEADLINE
 import h2.config  # isort: skip
 import h2.connection
 import h2.events
+
+pytestmark = pytest.mark.heavy
 
 PUT, WATCH = "/etcdserverpb.KV/Put", "/etcdserverpb.Watch/Watch"
 ENHANCE_YOUR_CALM = 11
@@ -83,119 +82,27 @@ def nested(depth):
     return request
 
 
-def test_sizes(node, client, __):
-    client.put(b"k" * 1000, bytes(1_570_000))
-    equal(len(client.get(b"k" * 1000)), 1_570_000)
-    contains(refusal(client.put, b"k" * 32_769).text, "at most 32,768")
-    equal(refusal(client.put, b"k", bytes(1_580_000)).args, (3, "etcdserver: request is too large"))
-    error = refusal(client.put, b"k", bytes(3 << 20))
-    equal((error.code, error.text[:38]), (8, "grpc: received message larger than max"))
-    read = {"request_txn": {"success": [{"request_range": {"key": b"k" * 1000}}] * 4}}
-    with peak_grows_less(node, 64 * MIB):
-        contains(refusal(client.call, "Txn", success=[read] * 100).text, "MiB: ask for fewer")
-        contains(refusal(client.call, "Txn", success=[{"request_put": {"key": b"undone"}}, *[read] * 100]).text, "MiB: ask for fewer")
-        equal((client.get(b"undone"), client.get(b"k")), (None, None))
+@pytest.fixture(scope="module")
+def node(module_place):
+    port = free_port()
+    daemon = module_place.node(extra=["--etcd-local", f"127.0.0.1:{port}", "--etcd-local-user", USER]).start()
+    daemon.local_port = port
+    return daemon
 
 
-def test_large_values_in_responses(_, client, __):
-    first, second = b"1" * 5000, b"2" * 5000
-    client.put(b"large", first)
-    watch = client.watch(key=b"large", prev_kv=True)
-    read, put = {"request_range": {"key": b"large"}}, {"request_put": {"key": b"large", "value": second, "prev_kv": True}}
-    before, written, after = client.call("Txn", success=[read, put, {"request_txn": {"success": [read]}}]).responses
-    equal((before.response_range.kvs[0].value, written.response_put.prev_kv.value), (first, first))
-    equal(after.response_txn.responses[0].response_range.kvs[0].value, second)
-    equal(client.call("Put", key=b"large", value=first, prev_kv=True).prev_kv.value, second)
-    equal(client.call("DeleteRange", key=b"large", prev_kv=True).prev_kvs[0].value, first)
-    equal([(one.prev_kv.value, one.kv.value) for one in watch.events(3)], [(first, second), (second, first), (first, b"")])
+@pytest.fixture(scope="module")
+def port(node):
+    return node.local_port
 
 
-def test_transactions(_, client, __):
-    read = {"request_range": {"key": b"a"}}
-    client.call("Txn", **nested(32))
-    contains(refusal(client.call, "Txn", **nested(33)).text, "32 deep")
-    contains(refusal(client.call, "Txn", **nested(60)).text, "nested too deeply")
-    client.call("Txn", success=[read] * 128)
-    for operations in ([read] * 129, [{"request_txn": {"success": [read] * 64}}] * 64):
-        equal(refusal(client.call, "Txn", success=operations).text, "etcdserver: too many operations in txn request")
+@pytest.fixture(autouse=True, scope="module")
+def client(port):
+    local = Grpc(f"127.0.0.1:{port}")
+    patiently(local.header)
+    return local
 
 
-def test_many_keys(_, client, __):
-    lease = client.call("LeaseGrant", TTL=600).ID
-    fill(client, b"/many/leased/", 21_000, lease=lease)
-    fill(client, b"/many/plain/", 51_000)
-    equal(client.call("Range", limit=1, **prefix(b"/many/")).count, 72_000)
-    watch = client.watch(**prefix(b"/many/"))
-    client.call("LeaseRevoke", ID=lease)
-    equal(client.call("DeleteRange", **prefix(b"/many/")).deleted, 51_000)
-    equal([len(watch.receive().events) for _ in range(2)], [21_000, 51_000])
-
-
-def test_fragments(_, client, __):
-    for number in range(5):
-        client.put(b"/fragment/%d" % number, bytes(700_000))
-    whole, split = (client.watch(prev_kv=True, fragment=wanted, **prefix(b"/fragment/")) for wanted in (False, True))
-    client.call("DeleteRange", **prefix(b"/fragment/"))
-    events = list(whole.receive().events)
-    parts = [split.receive()]
-    while parts[-1].fragment:
-        parts.append(split.receive())
-    expect(len(events) == 5 and len(parts) > 1 and all(part.ByteSize() < 2 << 20 for part in parts), [part.ByteSize() for part in parts])
-    equal([event for part in parts for event in part.events], events)
-
-
-def test_malformed_grpc(_, client, port):
-    peer = Http2(port)
-    good = framed(MESSAGES["PutRequest"](key=b"raw").SerializeToString())
-    for arguments, headers, code, text in (
-            ((PUT, framed(b"\x0a\x7f")), {}, 13, "not a valid protobuf"), ((PUT, good[:-1]), {}, 13, "ends inside"),
-            ((PUT, b""), {}, 13, "no message"), ((PUT, b"\x01" + good[1:]), {}, 12, "compress"),
-            ((PUT, b"\0\xff\xff\xff\xff", False), {}, 8, "larger than max"), (("/etcdserverpb.KV/Other", good), {}, 12, "not implemented"),
-            (("/etcdserverpb.Auth/Authenticate", b"\0\0\1\0\0", False), {}, 8, "larger than max"),
-            ((PUT, good), {"filler": "x" * 17_000}, 8, "headers"), ((WATCH, framed(b"\xff"), False), {}, 13, "not a valid protobuf")):
-        number, message = peer.result(peer.open(*arguments, **headers))
-        expect(number == code and text in message, f"{arguments}: {number} {message}")
-    equal(client.get(b"raw"), None)
-    equal(peer.result(peer.open(PUT, good))[0], 0)
-    stream = peer.open("/v3/kv/range", json.dumps({"key": encoded(b"raw")}).encode(), content="application/json")
-    peer.result(stream)
-    equal((peer.headers[stream][":status"], json.loads(peer.bodies[stream])["count"]), ("200", "1"))
-
-
-def test_malformed_json(_, client, port):
-    def request(*arguments):
-        return Gateway("127.0.0.1", port, tls=False).request(*arguments)
-    key = encoded(b"json")
-    for body in ("[]", '{"key":', '{"key":"!"}', {"key": key, "lease": "many"}, '{"a":' * 5000 + "1" + "}" * 5000, b'{"key":"\xff"}'):
-        equal(request("kv/put", body)[0], 400)
-    equal(request("kv/txn", {"compare": [{"key": key, "target": "MODIFIED"}], "success": [{"request_put": {"key": key}}]})[0], 400)
-    equal(client.get(b"json"), None)
-    equal(request("kv/put", {"key": key, "field_of_a_later_etcd": 1})[0], 200)
-    status, error = request("auth/authenticate", '{"name":"a","password":"hunter2" x}')
-    expect(status == 400 and "hunter2" not in json.dumps(error), error)
-    equal([request(*one)[0] for one in (("/v2/keys",), ("maintenance/snapshot",), ("kv/range", "", "GET"))], [404, 501, 501])
-    gateway = Gateway("127.0.0.1", port, tls=False)
-    equal(gateway.open("kv/put", "", **{"Content-Length": str(4 << 20)}).status, 429)
-
-
-def test_streams(node, _, port):
-    peer, create = Http2(port), framed(MESSAGES["WatchRequest"](create_request={"key": b"a"}).SerializeToString())
-    before = metric(node, "holdfast_etcd_watches")
-    peer.result(peer.open("/etcdserverpb.Cluster/MemberList", framed(b"")))
-    equal(peer.state.remote_settings.max_concurrent_streams, 1024)  # until a login
-    put = framed(MESSAGES["PutRequest"](key=b"b").SerializeToString())
-    for _ in range(4):
-        equal(peer.result(peer.open(PUT, put))[0], 0)
-        for _ in range(500):
-            peer.open(WATCH, create, end=False)
-        peer.state.increment_flow_control_window(1 << 20)
-    equal(peer.result(peer.open(PUT, put))[0], 0)
-    wait_for(lambda: metric(node, "holdfast_etcd_watches") == before + 2000, 10, "the watches")
-    peer.socket.close()
-    wait_for(lambda: metric(node, "holdfast_etcd_watches") <= before, 10, "the watches to end with their connection")
-
-
-def test_watches(node, client, _):
+def test_watches(node, client):
     stream = Stream(client, "Watch")
     room = 52_000  # one stream asks for more than its user may have
     peer, create = Http2(node.local_port), framed(MESSAGES["WatchRequest"](create_request={"key": b"a"}).SerializeToString())
@@ -216,23 +123,6 @@ def test_watches(node, client, _):
     wait_for(lambda: not stream.create(key=b"a").canceled, 10, "room for a watch")
     stream.close()
     wait_for(lambda: metric(node, "holdfast_etcd_watches") == 0, 10, "the watches to end")
-
-
-def test_frame_floods(_, client, port):
-    def frame(kind, payload, stream=0):
-        return struct.pack(">I", len(payload))[1:] + struct.pack(">BBI", kind, 0, stream) + payload
-    for flood in (frame(6, bytes(8)), frame(4, b""), frame(2, bytes(5), 3), frame(0, b"", 1), frame(8, struct.pack(">I", 1))):
-        peer = Http2(port)
-        peer.open(WATCH)
-        peer.pump()
-        with contextlib.suppress(ConnectionError):
-            peer.socket.sendall(flood * 100_000)
-        peer.socket.shutdown(socket.SHUT_WR)
-        received = b""
-        while data := peer.socket.recv(1 << 20):
-            received += data
-        equal((received[-14], received[-1]), (7, ENHANCE_YOUR_CALM))  # GOAWAY
-    client.put(b"alive")
 
 
 def test_slow_watchers(node, client, port):
@@ -260,12 +150,130 @@ def test_slow_watchers(node, client, port):
     expect(seen == written[:len(seen)] and len(seen) <= 12 and compacted == written[-1], f"{seen}, compacted at {compacted}")
 
 
-if __name__ == "__main__":
-    with Workplace(sys.argv[1]) as place:
-        local_port = free_port()
-        daemon = place.node(extra=["--etcd-local", f"127.0.0.1:{local_port}", "--etcd-local-user", USER]).start()
-        daemon.local_port, local = local_port, Grpc(f"127.0.0.1:{local_port}")
-        patiently(local.header)
-        run_tests([test_watches, test_slow_watchers, test_streams, test_sizes, test_large_values_in_responses, test_transactions,
-                   test_many_keys, test_fragments, test_malformed_grpc, test_malformed_json, test_frame_floods],
-                  daemon, local, local_port, chosen=sys.argv[2:])
+def test_streams(node, port):
+    peer, create = Http2(port), framed(MESSAGES["WatchRequest"](create_request={"key": b"a"}).SerializeToString())
+    before = metric(node, "holdfast_etcd_watches")
+    peer.result(peer.open("/etcdserverpb.Cluster/MemberList", framed(b"")))
+    equal(peer.state.remote_settings.max_concurrent_streams, 1024)  # until a login
+    put = framed(MESSAGES["PutRequest"](key=b"b").SerializeToString())
+    for _ in range(4):
+        equal(peer.result(peer.open(PUT, put))[0], 0)
+        for _ in range(500):
+            peer.open(WATCH, create, end=False)
+        peer.state.increment_flow_control_window(1 << 20)
+    equal(peer.result(peer.open(PUT, put))[0], 0)
+    wait_for(lambda: metric(node, "holdfast_etcd_watches") == before + 2000, 10, "the watches")
+    peer.socket.close()
+    wait_for(lambda: metric(node, "holdfast_etcd_watches") <= before, 10, "the watches to end with their connection")
+
+
+def test_sizes(node, client):
+    client.put(b"k" * 1000, bytes(1_570_000))
+    equal(len(client.get(b"k" * 1000)), 1_570_000)
+    contains(refusal(client.put, b"k" * 32_769).text, "at most 32,768")
+    equal(refusal(client.put, b"k", bytes(1_580_000)).args, (3, "etcdserver: request is too large"))
+    error = refusal(client.put, b"k", bytes(3 << 20))
+    equal((error.code, error.text[:38]), (8, "grpc: received message larger than max"))
+    read = {"request_txn": {"success": [{"request_range": {"key": b"k" * 1000}}] * 4}}
+    with peak_grows_less(node, 64 * MIB):
+        contains(refusal(client.call, "Txn", success=[read] * 100).text, "MiB: ask for fewer")
+        contains(refusal(client.call, "Txn", success=[{"request_put": {"key": b"undone"}}, *[read] * 100]).text, "MiB: ask for fewer")
+        equal((client.get(b"undone"), client.get(b"k")), (None, None))
+
+
+def test_large_values_in_responses(client):
+    first, second = b"1" * 5000, b"2" * 5000
+    client.put(b"large", first)
+    watch = client.watch(key=b"large", prev_kv=True)
+    read, put = {"request_range": {"key": b"large"}}, {"request_put": {"key": b"large", "value": second, "prev_kv": True}}
+    before, written, after = client.call("Txn", success=[read, put, {"request_txn": {"success": [read]}}]).responses
+    equal((before.response_range.kvs[0].value, written.response_put.prev_kv.value), (first, first))
+    equal(after.response_txn.responses[0].response_range.kvs[0].value, second)
+    equal(client.call("Put", key=b"large", value=first, prev_kv=True).prev_kv.value, second)
+    equal(client.call("DeleteRange", key=b"large", prev_kv=True).prev_kvs[0].value, first)
+    equal([(one.prev_kv.value, one.kv.value) for one in watch.events(3)], [(first, second), (second, first), (first, b"")])
+
+
+def test_transactions(client):
+    read = {"request_range": {"key": b"a"}}
+    client.call("Txn", **nested(32))
+    contains(refusal(client.call, "Txn", **nested(33)).text, "32 deep")
+    contains(refusal(client.call, "Txn", **nested(60)).text, "nested too deeply")
+    client.call("Txn", success=[read] * 128)
+    for operations in ([read] * 129, [{"request_txn": {"success": [read] * 64}}] * 64):
+        equal(refusal(client.call, "Txn", success=operations).text, "etcdserver: too many operations in txn request")
+
+
+def test_many_keys(client):
+    lease = client.call("LeaseGrant", TTL=600).ID
+    fill(client, b"/many/leased/", 21_000, lease=lease)
+    fill(client, b"/many/plain/", 51_000)
+    equal(client.call("Range", limit=1, **prefix(b"/many/")).count, 72_000)
+    watch = client.watch(**prefix(b"/many/"))
+    client.call("LeaseRevoke", ID=lease)
+    equal(client.call("DeleteRange", **prefix(b"/many/")).deleted, 51_000)
+    equal([len(watch.receive().events) for _ in range(2)], [21_000, 51_000])
+
+
+def test_fragments(client):
+    for number in range(5):
+        client.put(b"/fragment/%d" % number, bytes(700_000))
+    whole, split = (client.watch(prev_kv=True, fragment=wanted, **prefix(b"/fragment/")) for wanted in (False, True))
+    client.call("DeleteRange", **prefix(b"/fragment/"))
+    events = list(whole.receive().events)
+    parts = [split.receive()]
+    while parts[-1].fragment:
+        parts.append(split.receive())
+    expect(len(events) == 5 and len(parts) > 1 and all(part.ByteSize() < 2 << 20 for part in parts), [part.ByteSize() for part in parts])
+    equal([event for part in parts for event in part.events], events)
+
+
+def test_malformed_grpc(client, port):
+    peer = Http2(port)
+    good = framed(MESSAGES["PutRequest"](key=b"raw").SerializeToString())
+    for arguments, headers, code, text in (
+            ((PUT, framed(b"\x0a\x7f")), {}, 13, "not a valid protobuf"), ((PUT, good[:-1]), {}, 13, "ends inside"),
+            ((PUT, b""), {}, 13, "no message"), ((PUT, b"\x01" + good[1:]), {}, 12, "compress"),
+            ((PUT, b"\0\xff\xff\xff\xff", False), {}, 8, "larger than max"), (("/etcdserverpb.KV/Other", good), {}, 12, "not implemented"),
+            (("/etcdserverpb.Auth/Authenticate", b"\0\0\1\0\0", False), {}, 8, "larger than max"),
+            ((PUT, good), {"filler": "x" * 17_000}, 8, "headers"), ((WATCH, framed(b"\xff"), False), {}, 13, "not a valid protobuf")):
+        number, message = peer.result(peer.open(*arguments, **headers))
+        expect(number == code and text in message, f"{arguments}: {number} {message}")
+    equal(client.get(b"raw"), None)
+    equal(peer.result(peer.open(PUT, good))[0], 0)
+    stream = peer.open("/v3/kv/range", json.dumps({"key": encoded(b"raw")}).encode(), content="application/json")
+    peer.result(stream)
+    equal((peer.headers[stream][":status"], json.loads(peer.bodies[stream])["count"]), ("200", "1"))
+
+
+def test_malformed_json(client, port):
+    def request(*arguments):
+        return Gateway("127.0.0.1", port, tls=False).request(*arguments)
+    key = encoded(b"json")
+    for body in ("[]", '{"key":', '{"key":"!"}', {"key": key, "lease": "many"}, '{"a":' * 5000 + "1" + "}" * 5000, b'{"key":"\xff"}'):
+        equal(request("kv/put", body)[0], 400)
+    equal(request("kv/txn", {"compare": [{"key": key, "target": "MODIFIED"}], "success": [{"request_put": {"key": key}}]})[0], 400)
+    equal(client.get(b"json"), None)
+    equal(request("kv/put", {"key": key, "field_of_a_later_etcd": 1})[0], 200)
+    status, error = request("auth/authenticate", '{"name":"a","password":"hunter2" x}')
+    expect(status == 400 and "hunter2" not in json.dumps(error), error)
+    equal([request(*one)[0] for one in (("/v2/keys",), ("maintenance/snapshot",), ("kv/range", "", "GET"))], [404, 501, 501])
+    gateway = Gateway("127.0.0.1", port, tls=False)
+    equal(gateway.open("kv/put", "", **{"Content-Length": str(4 << 20)}).status, 429)
+
+
+def test_frame_floods(client, port):
+    def frame(kind, payload, stream=0):
+        return struct.pack(">I", len(payload))[1:] + struct.pack(">BBI", kind, 0, stream) + payload
+    for flood in (frame(6, bytes(8)), frame(4, b""), frame(2, bytes(5), 3), frame(0, b"", 1), frame(8, struct.pack(">I", 1))):
+        peer = Http2(port)
+        peer.open(WATCH)
+        peer.pump()
+        with contextlib.suppress(ConnectionError):
+            peer.socket.sendall(flood * 100_000)
+        peer.socket.shutdown(socket.SHUT_WR)
+        received = b""
+        while data := peer.socket.recv(1 << 20):
+            received += data
+        equal((received[-14], received[-1]), (7, ENHANCE_YOUR_CALM))  # GOAWAY
+    client.put(b"alive")

@@ -1,22 +1,20 @@
-"""The etcd keyspace on every member, through faults, and as ordinary data in backups, pairs and recoveries.
-
-    members.py DAEMON CLI [TEST...]
-"""
+"""The etcd keyspace on every member, through faults, and as ordinary data in backups, pairs and recoveries."""
 import itertools
 import os
 import signal
-import sys
 import time
 
-import _paths  # noqa: F401
-from etcd_tools import (COMPACTED, UNAVAILABLE, Gateway, Grpc, Stream, by_role, encoded, etcd_cluster, etcd_options, etcd_port, patiently, prefix, refusal)
+import pytest
+
 import etcd_tools
 from cluster_harness import STEADY, Cluster
 from cluster_tools import expect
-from harness import skip_part, wait_for
-from host_tools import fill, isolate_mounts, mounted
+from etcd_tools import (COMPACTED, UNAVAILABLE, Gateway, Grpc, Stream, by_role, encoded, etcd_cluster, etcd_options, etcd_port, patiently,
+                        prefix, refusal)
+from harness import wait_for
+from host_tools import fill, mounted
 from input_tools import RAW, contains, equal, status_of
-from pair_tools import by_commands, metric, options, run_apart, start_pair, switch, wait_whole
+from pair_tools import by_commands, metric, options, start_pair, switch, wait_whole
 from recovery_tools import Operator, wait_active
 from timing import figure
 
@@ -36,7 +34,8 @@ def expect_new_timeline(client, before):
     return client.header()
 
 
-def test_every_member(place, _):
+@pytest.mark.heavy
+def test_every_member(place):
     cluster = etcd_cluster(place)
     observer = cluster.add_node()
     observer.extra += etcd_options()
@@ -58,7 +57,8 @@ def test_every_member(place, _):
     equal((metric(observer, "holdfast_etcd_keys"), observer.client().call("GET", "etcd")["Revision"]), (2, last))
 
 
-def test_watch_spans_a_snapshot(place, _):
+@pytest.mark.heavy
+def test_watch_spans_a_snapshot(place):
     cluster = etcd_cluster(place, "--log-limit", "64KiB")
     active, _, lagging = by_role(cluster)
     writer, reader = Grpc.of(active), Grpc.of(lagging)
@@ -80,7 +80,8 @@ def test_watch_spans_a_snapshot(place, _):
     equal(revisions(watch.events(len(written))), written)
 
 
-def test_loss_of_quorum(place, _):
+@pytest.mark.heavy
+def test_loss_of_quorum(place):
     cluster = etcd_cluster(place)
     *lost, survivor = by_role(cluster)
     client = Grpc.of(survivor)
@@ -104,7 +105,8 @@ def test_loss_of_quorum(place, _):
     equal([one.type for one in patient.events(1)], [1])
 
 
-def test_actor_faults_and_stop(place, _):
+@pytest.mark.heavy
+def test_actor_faults_and_stop(place):
     node = place.node(extra=etcd_options()).start()
     client, api = Grpc.of(node), node.client()
     first = client.put(b"key")
@@ -128,7 +130,8 @@ def test_actor_faults_and_stop(place, _):
     equal(Grpc.of(node.start()).header().revision, first + 1)
 
 
-def test_members_differ(place, cli):
+@pytest.mark.heavy
+def test_members_differ(place, holdfast):
     cluster = Cluster(place, count=2, extra=STEADY)
     active, other = cluster.nodes
     other.extra += etcd_options()
@@ -139,10 +142,10 @@ def test_members_differ(place, cli):
     client.token = other.client().call("GET", "users/rocketskates/token")["Token"]
     for call in (client.put, client.get):
         contains(refusal(call, b"key").text, "--etcd-port on every member")
-    wait_for(lambda: "server-1 does not serve etcd" in Operator(place, cli).run(active, "status")[1], 15, "the finding", step=0.5)
+    wait_for(lambda: "server-1 does not serve etcd" in Operator(place, holdfast).run(active, "status")[1], 15, "the finding", step=0.5)
 
 
-def test_quota_and_history(place, _):
+def test_quota_and_history(place):
     node = place.node(extra=etcd_options("--etcd-quota", "1MiB", "--etcd-history", "5s")).start()
     client = Grpc.of(node)
     watch = client.watch(key=b"hot")
@@ -161,9 +164,9 @@ def test_quota_and_history(place, _):
              state["Bytes"] == state["LiveBytes"], 15, "old revisions to be compacted")
 
 
-def test_full_disk(place, _):
-    if os.geteuid() != 0:
-        return skip_part("a full disk needs root")
+@pytest.mark.root
+@pytest.mark.usefixtures("own_mounts")
+def test_full_disk(place):
     with mounted(place.path / "disk", "size=400m") as disk:
         node = place.node("disk/node", extra=etcd_options())
         node.log_path = place.path / "node.log"
@@ -186,8 +189,8 @@ def test_full_disk(place, _):
         return node.kill()
 
 
-def test_restore(place, cli):
-    operator, node = Operator(place, cli), place.node(extra=etcd_options()).start()
+def test_restore(place, holdfast):
+    operator, node = Operator(place, holdfast), place.node(extra=etcd_options()).start()
     client, value = Grpc.of(node), bytes(range(256))
     lease = client.call("LeaseGrant", TTL=600).ID
     client.put(b"key\xff", value, lease=lease)
@@ -203,7 +206,7 @@ def test_restore(place, cli):
         equal(list(client.call("LeaseTimeToLive", ID=lease, keys=True).keys), [b"key\xff"])
 
 
-def test_founding_joining_and_recovery(place, cli):
+def test_founding_joining_and_recovery(place, holdfast):
     cluster = Cluster(place, count=2, extra=STEADY)
     for node in cluster.nodes:
         node.extra += etcd_options()
@@ -214,7 +217,7 @@ def test_founding_joining_and_recovery(place, cli):
     after = patiently(Grpc.of(first).header)
     equal((after.revision, after.cluster_id), (before.revision, before.cluster_id))
     Grpc.of(second).put(b"own")
-    operator = Operator(place, cli)
+    operator = Operator(place, holdfast)
     token = operator.ok(first, "ha", "join-token").split()[-1]
     operator.fails(second, "ha", "join", token, saying="etcd keys")
     Grpc.of(second).call("DeleteRange", key=b"own")
@@ -231,7 +234,7 @@ def test_founding_joining_and_recovery(place, cli):
     equal(client.get(b"key"), b"first")
 
 
-def test_pair(place, _):
+def test_pair(place):
     first = place.node("first", extra=options(extra=etcd_options()))
     first, second = start_pair(first, place.node("second", extra=options(first, etcd_options())))
     one, other = Grpc.of(first), Grpc.of(second)
@@ -255,11 +258,3 @@ def test_pair(place, _):
     first.kill()
     wait_for(lambda: switch(second, "active", force=True)[0] == 200, 30, "a forced promotion", step=0.5)
     expect_new_timeline(other, after)
-
-
-if __name__ == "__main__":
-    if os.geteuid() == 0:
-        isolate_mounts()
-    run_apart([test_every_member, test_watch_spans_a_snapshot, test_loss_of_quorum, test_actor_faults_and_stop, test_members_differ,
-               test_quota_and_history, test_full_disk, test_restore, test_founding_joining_and_recovery, test_pair],
-              *sys.argv[1:3], chosen=sys.argv[3:])

@@ -1,19 +1,16 @@
-"""The commands that recreate etcd's accounts, and the procedure that lowers revisions (docs/operate/etcd-migration.md).
-
-usage: migration.py HOLDFASTD HOLDFAST [TEST...]
-"""
+"""The commands that recreate etcd's accounts, and the procedure that lowers revisions (docs/operate/etcd-migration.md)."""
 import json
 import os
 import signal
 import subprocess
-import sys
 
-import _paths  # noqa: F401
+import pytest
+
 from cluster_harness import STEADY, Cluster
-from cluster_tools import expect, quietly, run_tests, select_tests, wait_member
+from cluster_tools import expect, quietly, wait_member
 from etcd_tools import DENIED, Grpc, Refusal, encoded, etcd_options, patiently, prefix, refusal
-from harness import USER, Workplace, need_program, wait_for
-from import_keys_tools import HOLDFAST, MIB, Target, certificate, etcd, fill
+from harness import USER, need_program, wait_for
+from import_keys_tools import MIB, Target, certificate, etcd, fill
 from input_tools import contains, equal
 from timing import DEADLINE
 
@@ -54,9 +51,14 @@ def add_accounts(source):
     source.call("auth/enable")
 
 
-def accounts(place):
+@pytest.fixture(autouse=True, scope="module")
+def programs():
+    need_program("etcd")
+
+
+def test_accounts(place):
     def shell(script):
-        variables = {**target.cli.variables(node), "PATH": os.path.dirname(HOLDFAST)}
+        variables = {**target.cli.variables(node), "PATH": os.path.dirname(place.holdfast)}
         subprocess.run(["/bin/sh", "-e"], input=script.encode(), env=variables, check=True, stdout=subprocess.DEVNULL, timeout=DEADLINE)
 
     def holder(name):
@@ -103,7 +105,7 @@ def ranked(content):
     return [{**key, **{field: order.index(int(key[field])) for field in fields}} for key in keys], leases
 
 
-def lower_revisions(place):
+def test_lower_revisions(place):
     """The first attempt is interrupted, and the active member dies during the second. Each reads the 6 MiB twice."""
     cluster = Cluster(place, extra=STEADY)
     targets, spare = [Target(place, node) for node in cluster.nodes], Target(place, place.node("spare"))
@@ -149,10 +151,3 @@ def lower_revisions(place):
     restarted = next(one for one in targets if one.node is active).gateway
     expect(wait_for(lambda: quietly(restarted.content), 30, "the restarted member") == keys.content(), "its keys differ")
     equal(target.run("profiles", "show", "other-data")["Name"], "other-data")
-
-
-if __name__ == "__main__":
-    need_program("etcd")
-    for test in select_tests([accounts, lower_revisions], sys.argv[3:]):
-        with Workplace(sys.argv[1]) as workplace:
-            run_tests([test], workplace)

@@ -1,18 +1,15 @@
-"""Bursts, floods, slow disks and little memory delay clients, and end no watch or lease.
-
-    overload.py DAEMON [TEST...]
-"""
+"""Bursts, floods, slow disks and little memory delay clients, and end no watch or lease."""
 import collections
 import concurrent.futures
 import contextlib
 import os
 import pathlib
-import sys
 
-import _paths  # noqa: F401
-from cluster_tools import expect, run_tests
+import pytest
+
+from cluster_tools import expect
 from etcd_tools import MESSAGES, METHODS, UNAVAILABLE, Grpc, Stream, by_role, etcd_cluster, etcd_options, fill, prefix, refusal
-from harness import PASSWORD, Workplace, is_sanitized, skip_part, wait_for
+from harness import PASSWORD, is_sanitized, skip_part, wait_for
 from input_tools import RAW, contains, equal
 from timing import DEADLINE
 
@@ -56,6 +53,7 @@ def test_logins(place):
         equal({(call.code().value[0], call.details().split(":")[0]) for call in guesses}, {(3, "etcdserver"), (UNAVAILABLE, "holdfast")})
 
 
+@pytest.mark.heavy
 def test_bursts_wait_for_workers(place):
     with one_node(place, "bursts") as node:
         client = Grpc.of(node)
@@ -80,6 +78,7 @@ def test_writes_have_normal_priority(place):
         equal(low_priority_threads(node), 0)
 
 
+@pytest.mark.heavy
 def test_users_take_turns(place):
     """Revisions give the order: a put passes the backlog of another user, also through a follower."""
     cluster = etcd_cluster(place)
@@ -120,6 +119,7 @@ def test_renewals_pass_a_commit(place):
         wait_for(lambda: client.get(b"leased") is None, 10, "the lease to expire without renewals")
 
 
+@pytest.mark.heavy
 def test_little_memory(place):
     """A third of the rlimit counts, so the member has 512 MiB."""
     if is_sanitized(place.daemon):
@@ -138,9 +138,3 @@ def test_little_memory(place):
         equal(node.client().call("GET", "info")["limits"]["unread-answers"]["value"], 16 << 20)
         watch.close()
     return None
-
-
-if __name__ == "__main__":
-    with Workplace(sys.argv[1]) as workplace:
-        run_tests([test_logins, test_bursts_wait_for_workers, test_writes_have_normal_priority, test_users_take_turns,
-                   test_renewals_pass_a_commit, test_little_memory], workplace, chosen=sys.argv[2:])

@@ -1,20 +1,15 @@
-"""Locks, elections, probes and administrative calls, and the threads that serve them.
-
-    services.py DAEMON CLI [TEST...]
-"""
+"""Locks, elections, probes and administrative calls, and the threads that serve them."""
 import concurrent.futures
 import json
 import pathlib
 import re
-import sys
 
-import _paths  # noqa: F401
 from cluster_tools import expect
 from etcd_tools import (DENIED, UNAVAILABLE, Etcdctl, Gateway, Grpc, by_role, encoded, etcd_cluster, etcd_options, etcd_port, patiently,
                         prefix, real_etcd, refusal)
 from harness import PASSWORD, USER, free_port, wait_for
 from input_tools import contains, equal
-from pair_tools import options, run_apart, start_pair
+from pair_tools import options, start_pair
 from recovery_tools import Operator
 from steady import freeze
 
@@ -73,7 +68,7 @@ def use_election(one, other):
     observed.cancel()
 
 
-def test_same_as_etcd(place, _):
+def test_same_as_etcd(place):
     first = place.node("first", extra=options(extra=etcd_options()))
     pair = start_pair(first, place.node("second", extra=options(first, etcd_options("--io-threads", "2"))))
     with real_etcd(place) as port:
@@ -83,7 +78,7 @@ def test_same_as_etcd(place, _):
     contains(after_expiry, "session is expired")  # etcd 3.4 grants the lock instead
 
 
-def test_locks_through_a_failover(place, _):
+def test_locks_through_a_failover(place):
     active, *others = by_role(etcd_cluster(place))
     one, other = map(Grpc.of, others)
     use_election(one, other)
@@ -102,7 +97,7 @@ def test_locks_through_a_failover(place, _):
     equal(one.get(repeated.result().key), b"")
 
 
-def test_failover_before_the_key_is_confirmed(place, _):
+def test_failover_before_the_key_is_confirmed(place):
     active, *others = by_role(etcd_cluster(place))
     one, other = map(Grpc.of, others)
     held, leases = one.call("Lock", name=b"job", lease=lease_of(one)).key, [lease_of(one), lease_of(other)]
@@ -117,7 +112,7 @@ def test_failover_before_the_key_is_confirmed(place, _):
     equal(calls[0].result().key, b"job/%x" % leases[0])
 
 
-def test_many_waiters(place, _):
+def test_many_waiters(place):
     node = place.node(extra=etcd_options()).start()
     client = Grpc.of(node)
     held, lease = client.call("Lock", name=b"job", lease=lease_of(client)).key, lease_of(client)
@@ -136,7 +131,7 @@ def test_many_waiters(place, _):
     equal(first.result().key, b"job/%x" % lease)
 
 
-def test_gateway_and_permissions(place, _):
+def test_gateway_and_permissions(place):
     port = free_port()
     node = place.node(extra=etcd_options("--etcd-local", f"127.0.0.1:{port}", "--etcd-local-user", USER)).start()
     client, api = Grpc.of(node), node.client()
@@ -164,7 +159,7 @@ def test_gateway_and_permissions(place, _):
     expect(observed.details() in (DENIED, "etcdserver: invalid auth token"), observed.details())
 
 
-def test_probes_and_administration(place, cli):
+def test_probes_and_administration(place, holdfast):
     node = place.node(extra=etcd_options()).start()
     client, gateway = Grpc.of(node), Gateway(node.address, etcd_port(node))
     version = gateway.request("/version", "", "GET")[1]["etcdserver"]
@@ -185,10 +180,10 @@ def test_probes_and_administration(place, cli):
                          ("auth/role", "add get list delete grant revoke")):
         for call in calls.split():
             words = re.search(r"holdfast (\w+) (\w+)", gateway.request(f"{group}/{call}")[1]["message"]).groups()
-            contains(Operator(place, cli).ok(None, *words, "--help"), " ".join(words))
+            contains(Operator(place, holdfast).ok(None, *words, "--help"), " ".join(words))
 
 
-def test_loops(place, _):
+def test_loops(place):
     node = place.node(extra=etcd_options("--io-threads", "4")).start()
     api, clients = node.client(), [Grpc.of(node) for _ in range(8)]
     threads = {(task / "comm").read_text().strip() for task in pathlib.Path(f"/proc/{node.process.pid}/task").iterdir()}
@@ -215,8 +210,3 @@ def test_loops(place, _):
     equal(node.terminate(), 0)
     node.extra[-1] = "none"
     equal(Grpc.of(node.start()).get(b"counter"), b"200")
-
-
-if __name__ == "__main__":
-    run_apart([test_same_as_etcd, test_locks_through_a_failover, test_gateway_and_permissions, test_probes_and_administration, test_loops,
-               test_failover_before_the_key_is_confirmed, test_many_waiters], *sys.argv[1:3], chosen=sys.argv[3:])

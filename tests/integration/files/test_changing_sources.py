@@ -1,19 +1,15 @@
-#!/usr/bin/env python3
-"""The CLI stores no part of a local file that changes or is still being written.
-
-    changing_sources.py DAEMON CLI [TEST...]
-"""
+"""The CLI stores no part of a local file that changes or is still being written."""
 import contextlib
 import json
 import os
 import signal
 import subprocess
-import sys
 import tempfile
 
-import _paths  # noqa: F401
-from cluster_tools import Cli, expect, run_tests
-from harness import Workplace, wait_for
+import pytest
+
+from cluster_tools import Cli, expect
+from harness import wait_for
 from pair_links import Link
 from timing import DEADLINE
 
@@ -94,7 +90,12 @@ def replace(path):
     path.with_suffix(".new").rename(path)
 
 
-def changes(site):
+@pytest.fixture(scope="module")
+def site(module_place, holdfast):
+    return Site(module_place, holdfast)
+
+
+def test_changes(site):
     source = site.path / "source"
     site.node.client().call("POST", "isos/image", b"old", {"Content-Type": "application/octet-stream"})
     for size, change in ((RESUMABLE, grow), (RESUMABLE, truncate), (RESUMABLE, replace), (RESUMABLE, rewrite_keeping_time),
@@ -108,7 +109,7 @@ def changes(site):
     expect(code == 0 and site.stored("isos/image") == bytes(RESUMABLE), f"a new mode is no change of the content: {error}")
 
 
-def folders(site):
+def test_folders(site):
     folder = site.path / "site"
     folder.mkdir()
     (folder / "a").write_bytes(bytes(MIB))
@@ -128,7 +129,7 @@ def paused_writer(path):
         yield
 
 
-def paused_writers(site):
+def test_paused_writers(site):
     folder = site.path / "pack"
     folder.mkdir()
     source = folder / "meta.yaml"
@@ -157,7 +158,7 @@ def paused_writers(site):
         expect(done.returncode == 0 and b"may be incomplete" in done.stderr, f"a file that is only kept open: {done}")
 
 
-def other_sources(site):
+def test_other_sources(site):
     content = os.urandom(600_000)
     with tempfile.NamedTemporaryFile(dir=site.path) as own:
         own.write(content)
@@ -171,8 +172,3 @@ def other_sources(site):
                 site.node.client().call("DELETE", path)
     for name, wanted in (("/dev/null", b""), ("/proc/sys/kernel/ostype", b"Linux\n")):
         expect(site.run("files", "upload", name, "as", "other").returncode == 0 and site.stored("files/other") == wanted, name)
-
-
-if __name__ == "__main__":
-    with Workplace(sys.argv[1]) as workplace:
-        run_tests([changes, folders, paused_writers, other_sources], Site(workplace, os.path.abspath(sys.argv[2])), chosen=sys.argv[3:])

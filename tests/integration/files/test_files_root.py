@@ -1,26 +1,24 @@
-#!/usr/bin/env python3
-"""A file root that fails after the start and later returns. Needs root.
-
-    files_root.py DAEMON HOLDFAST [TEST...]
-"""
+"""A file root that fails after the start and later returns. Needs root."""
 import contextlib
 import fcntl
 import os
 import signal
 import struct
 import subprocess
-import sys
 
-import _paths  # noqa: F401
+import pytest
+
 from cluster_harness import STEADY, Cluster
 from cluster_tools import expect, own_id, quietly
 from console_tools import journal_of, life_of
 from harness import need_program, skip, wait_for
-from host_tools import findings, isolate_mounts, mounted, wait_finding
+from host_tools import findings, mounted, wait_finding
 from input_tools import equal
-from pair_tools import pair, run_apart, wait_whole
+from pair_tools import pair, wait_whole
 from recovery_tools import Operator, content, download, is_active, upload
-from timing import sized
+from timing import SOAK
+
+pytestmark = [pytest.mark.heavy, pytest.mark.root, pytest.mark.usefixtures("own_mounts")]
 
 EXT4_IOC_SHUTDOWN = 0x8004587D
 FLUSH_JOURNAL_ONLY = 1
@@ -98,6 +96,11 @@ def upload_across(node, path, data, fault):
     return status, text.decode()
 
 
+@pytest.fixture(autouse=True, scope="module")
+def programs():
+    need_program("mkfs.ext4")
+
+
 def test_failed_disk(place, holdfast):
     """The active member's disk dies, is unmounted and returns. Then it dies during an upload, the daemon restarts, and it is replaced."""
     operator, cluster, files = Operator(place, holdfast), Cluster(place, extra=STEADY), {}
@@ -156,7 +159,7 @@ def test_failed_disk(place, holdfast):
         succeeds("umount", "--lazy", root)
 
 
-def test_standalone(place, _):
+def test_standalone(place):
     """A read-only root still serves downloads. A root that was moved away is not lost, and is not created again."""
     node, files = place.node(), {}
     with mounted(node.root / "tftpboot") as root:
@@ -198,7 +201,7 @@ def test_unmounted_folder(place, holdfast):
         wait_recovered(node, files)
 
 
-def test_pair(place, _):
+def test_pair(place):
     """The active node relays from its standby. With an empty root, nothing is lost while the standby may have it."""
     (active, standby), files = pair(place), {}
     store(active, files, "files/kept", 200_000)
@@ -237,7 +240,8 @@ def test_standby_root(place, holdfast):
     wait_for(lambda: safe(active) and safe(standby), 5, "failOverSafe")
 
 
-def test_hung_disk(place, _):
+@pytest.mark.only_if(SOAK)
+def test_hung_disk(place):
     """An upload that waits for a frozen file system gets an error, and the member relays until it thaws."""
     cluster, files = Cluster(place, extra=STEADY), {}
     victim, root = cluster.nodes[0], root_of(cluster.nodes[0])
@@ -258,7 +262,7 @@ def test_hung_disk(place, _):
         succeeds("umount", "--lazy", root)
 
 
-def test_hung_disk_is_replaced(place, _):
+def test_hung_disk_is_replaced(place):
     """The calls to the frozen file system never return, and they occupy the threads that would open its replacement."""
     cluster, files = Cluster(place, extra=STEADY), {}
     victim, root, handle = cluster.nodes[1], root_of(cluster.nodes[1]), place.path / "old"
@@ -283,11 +287,3 @@ def test_hung_disk_is_replaced(place, _):
         succeeds("fsfreeze", "-u", handle)
         for folder in (root, handle):
             succeeds("umount", "--lazy", folder)
-
-
-if __name__ == "__main__":
-    isolate_mounts()
-    need_program("mkfs.ext4")
-    TESTS = (test_failed_disk, test_standalone, test_unmounted_folder, test_pair, test_standby_root, test_hung_disk_is_replaced,
-             *sized((), (test_hung_disk,)))
-    run_apart(TESTS, *sys.argv[1:3], chosen=sys.argv[3:])

@@ -1,17 +1,16 @@
-"""Members serve no wrong bytes, repair their file tree, and recover from quorum loss without blocking on a lost file.
-
-    files_safety.py DAEMON HOLDFAST [TEST...]
-"""
+"""Members serve no wrong bytes, repair their file tree, and recover from quorum loss without blocking on a lost file."""
 import os
 import shutil
-import sys
 
-import _paths  # noqa: F401
+import pytest
+
 from backup_safety_tools import three_members
 from cluster_tools import expect, quietly, wait_member
 from harness import wait_for
-from pair_tools import LIMIT, pair, run_apart
+from pair_tools import LIMIT
 from recovery_tools import Operator, content, download, overwrite, upload, wait_active
+
+pytestmark = pytest.mark.heavy
 
 DATA = content(1, 3 << 20)
 
@@ -67,8 +66,8 @@ def test_cluster(place, holdfast):
     cluster.put(cluster.active(), "after-failover", "x")
 
 
-def test_pair(place, holdfast):
-    active, standby = pair(place)
+def test_pair(place, holdfast, pair):
+    active, standby = pair
     upload(active, "files/x", DATA)
     path = active.root / "tftpboot/files/x"
     wait_in_tree(path, DATA)
@@ -78,7 +77,7 @@ def test_pair(place, holdfast):
     wait_in_tree(path, DATA)
 
 
-def test_paused_copy(place, _):
+def test_paused_copy(place):
     node = place.node("alone").start()
     tree = node.root / "tftpboot/files"
     half = len(DATA) // 2
@@ -103,7 +102,3 @@ def test_paused_copy(place, _):
     node.start()
     for name in ("uploaded", "linked"):
         expect(download(node, f"files/{name}", Range="bytes=0-9") is None, f"the corrupt file {name} was served")
-
-
-if __name__ == "__main__":
-    run_apart((test_paused_copy, test_pair, test_cluster), *sys.argv[1:3], chosen=sys.argv[3:])

@@ -1,20 +1,17 @@
-#!/usr/bin/env python3
-"""The file tree as other programs see it: times, events, other disks and whole folders. Needs root.
-
-    files_tree.py DAEMON HOLDFAST [TEST...]
-"""
+"""The file tree as other programs see it: times, events, other disks and whole folders. Needs root."""
 import json
 import os
-import sys
 
-import _paths  # noqa: F401
+import pytest
+
 from cluster_harness import STEADY, Cluster
 from cluster_tools import expect, own_id, quietly, tree_hashes
 from harness import wait_for
-from host_tools import findings, isolate_mounts, mounted, subscribe, wait_finding
+from host_tools import findings, mounted, subscribe, wait_finding
 from input_tools import equal, status_of, write_file
-from pair_tools import run_apart
 from recovery_tools import Operator, content, overwrite, upload
+
+pytestmark = [pytest.mark.heavy, pytest.mark.root, pytest.mark.usefixtures("own_mounts")]
 
 
 def in_tree(node, path):
@@ -30,8 +27,7 @@ def times(node):
     return {path.name: path.stat().st_mtime_ns for path in top.iterdir()}
 
 
-def test_times_and_events(place, holdfast):
-    cluster = Cluster(place, extra=STEADY).form()
+def test_times_and_events(place, holdfast, cluster):
     active, passive, absent = cluster.nodes
     absent.terminate()
     upload(active, "files/twin", b"A")
@@ -129,8 +125,3 @@ def test_folders(place, holdfast):
     operator.ok(node, "files", "destroy", "site/", "--recursive")
     equal(node.client().call("GET", "files?all=true"), ["site-2"])
     equal(os.listdir(in_tree(node, "files")), ["site-2"])
-
-
-if __name__ == "__main__":
-    isolate_mounts()
-    run_apart((test_times_and_events, test_other_disks, test_folders), *sys.argv[1:3], chosen=sys.argv[3:])

@@ -1,20 +1,21 @@
-#!/usr/bin/env python3
 """Files outlive the active node and changes of the members (PRE-06, STA-07, STA-09): after failOverSafe said yes the
 active is killed, and every file is served whole; a cluster grows from one to three while its members are killed, and
 whatever quorum there is has everything.
 
-usage: files_votes.py HOLDFASTD [ROUNDS [MEGABYTES]]    kills of the first part, files of the second; thorough: 500 2048
+--rounds sets the kills of the first part, and --megabytes the files of the second; thorough: 500 and 2048.
 """
 import hashlib
 import random
-import sys
 import time
 
-import _paths  # noqa: F401
+import pytest
+
 from cluster_harness import STEADY, TRANSPORT, Cluster, node_serves
-from cluster_tools import expect, own_id, quietly, run_tests, wait_member
-from harness import Workplace, wait_for
+from cluster_tools import expect, own_id, quietly, wait_member
+from harness import wait_for
 from timing import SOAK, sized
+
+pytestmark = pytest.mark.heavy
 
 BYTES = {"Content-Type": "application/octet-stream"}
 SIZES = (1 << 10, 60 << 10, 300 << 10, 2 << 20, 10 << 20, 50 << 20)
@@ -62,9 +63,19 @@ def revive(cluster, node):
     wait_member(cluster, node)
 
 
-def test_safe_then_killed(workplace, rounds):
+@pytest.fixture
+def rounds(pytestconfig):
+    return pytestconfig.getoption("rounds") or sized(2, 30)
+
+
+@pytest.fixture
+def megabytes(pytestconfig):
+    return pytestconfig.getoption("megabytes") or sized(40, 160)
+
+
+def test_safe_then_killed(place, rounds):
     """STA-07, STA-09."""
-    cluster = Cluster(workplace, extra=sized(STEADY, ())).form()
+    cluster = Cluster(place, extra=sized(STEADY, ())).form()
     files = Files()
     for number in range(rounds):
         active = cluster.active()
@@ -100,9 +111,9 @@ def answers_or_no_quorum(cluster, files):
     return False
 
 
-def test_growing(workplace, megabytes):
+def test_growing(place, megabytes):
     """PRE-06: one, two, three members; the first one dies at each stage of it."""
-    cluster = Cluster(workplace, count=1, extra=sized(STEADY, ())).form()
+    cluster = Cluster(place, count=1, extra=sized(STEADY, ())).form()
     first = cluster.nodes[0]
     files = Files()
     for number in range((megabytes << 20) // LARGE):
@@ -136,9 +147,9 @@ def test_growing(workplace, megabytes):
     print(f"  PRE-06: {megabytes} MB; after {quorums} of {2 * KILLS} kills there was a quorum, which had everything", flush=True)
 
 
-def test_status(workplace):
+def test_status(place):
     """system/consensus/files tells what each member holds."""
-    cluster = Cluster(workplace, extra=sized(STEADY, ())).form()
+    cluster = Cluster(place, extra=sized(STEADY, ())).form()
     files = Files()
     files.put(cluster.active(), "seen", 1 << 20)
 
@@ -155,15 +166,3 @@ def test_status(workplace):
     (active.root / "tftpboot/files/by-hand").write_bytes(b"the same")
     status, _, text = active.client().request("POST", "/api/v3/system/consensus/files", {"Verb": "adopt", "Path": "files/by-hand"})
     expect(status == 204, f"content that the others hold, but have not synced yet, is adopted: {status} {text}")
-
-
-def main():
-    rounds = int(sys.argv[2]) if len(sys.argv) > 2 else sized(2, 30)
-    megabytes = int(sys.argv[3]) if len(sys.argv) > 3 else sized(40, 160)
-    for test, *given in ((test_status,), (test_safe_then_killed, rounds), (test_growing, megabytes)):
-        with Workplace(sys.argv[1]) as workplace:
-            run_tests((test,), workplace, *given)
-
-
-if __name__ == "__main__":
-    main()

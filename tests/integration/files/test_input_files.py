@@ -1,7 +1,4 @@
-"""Uploads and archives are stored exactly, under their conditions, or not at all.
-
-    input_files.py DAEMON [TEST...]
-"""
+"""Uploads and archives are stored exactly, under their conditions, or not at all."""
 import base64
 import bz2
 import gzip
@@ -10,15 +7,12 @@ import io
 import lzma
 import os
 import subprocess
-import sys
 import tarfile
 import zipfile
 
-import _paths  # noqa: F401
 from backup_safety_tools import three_members
 from harness import wait_for
 from input_tools import RAW, contains, equal, headers_of, status_of, write_file
-from pair_tools import run_apart
 from recovery_tools import content, download, upload
 
 LONG_AGO = {"If-Unmodified-Since": "Sun, 06 Nov 1994 08:49:37 GMT"}
@@ -187,8 +181,3 @@ def test_refused_archives(place):
         equal((number, status_of(client, "POST", "files/archive?explode=true", archive, RAW)), (number, 422))
     contains(client.request("POST", "/api/v3/files/other?explode=true", tar_of(("archive/f", b"x")), RAW)[2], b"is a file")
     equal([client.call("GET", "files"), download(node, "files/archive")], [["archive"], b"previous"])
-
-
-if __name__ == "__main__":
-    run_apart((test_forms, test_conditions, test_resumed_uploads, test_exact_archives, test_refused_archives,
-               test_equal_files_are_unpacked_again), sys.argv[1], chosen=sys.argv[2:])

@@ -1,24 +1,21 @@
-#!/usr/bin/env python3
-"""Shortages of space, inodes and descriptors, and late mounts, are waited out. Needs root.
-
-    host_resources.py DAEMON HOLDFAST [TEST...]
-"""
+"""Shortages of space, inodes and descriptors, and late mounts, are waited out. Needs root."""
 import contextlib
 import io
 import os
 import resource
 import socket
-import sys
 import tarfile
 
-import _paths  # noqa: F401
+import pytest
+
 from cluster_harness import STEADY, TRANSPORT, Cluster
 from cluster_tools import expect, quietly
 from harness import wait_for
-from host_tools import fill, isolate_mounts, mounted, start_waiting, wait_finding
+from host_tools import fill, mounted, start_waiting, wait_finding
 from input_tools import RAW, contains, equal, status_of
-from pair_tools import run_apart
 from recovery_tools import Operator, content, overwrite, upload
+
+pytestmark = [pytest.mark.heavy, pytest.mark.root, pytest.mark.usefixtures("own_mounts")]
 
 
 def creates(node, name):
@@ -52,7 +49,7 @@ def test_delete_on_full_disks(place, holdfast):
         equal(cluster.alive(), cluster.nodes)
 
 
-def test_start_on_a_full_disk(place, _):
+def test_start_on_a_full_disk(place):
     node = place.node()
     with mounted(node.root, "size=64m"):
         expect(creates(node.start(), "old"), "a write before the disk fills")
@@ -68,7 +65,7 @@ def test_start_on_a_full_disk(place, _):
         wait_for(lambda: node.ready() and creates(node, "new"), 10, "the start to continue")
 
 
-def test_inodes(place, _):
+def test_inodes(place):
     node, archive = place.node(extra=["--log-limit", "1MiB"]), io.BytesIO()
     with tarfile.open(fileobj=archive, mode="w") as tar:
         for number in range(1500):
@@ -86,7 +83,7 @@ def test_inodes(place, _):
         equal(node.client().request("GET", "/api/v3/files/kept")[2], b"%08d" % 7)
 
 
-def test_descriptors(place, _):
+def test_descriptors(place):
     node = place.node(extra=["--log-limit", "1MiB"]).start(wrapper=["prlimit", "--nofile=256"])
     upload(node, "isos/large", bytes(30 << 20))
     token = node.client().call("GET", "users/rocketskates/token")["Token"]
@@ -114,7 +111,7 @@ def test_descriptors(place, _):
     wait_for(lambda: node.ready() and creates(node, "after"), 10, "writes to resume")
 
 
-def test_late_mount(place, _):
+def test_late_mount(place):
     disk, target = place.path / "disk", place.path / "mnt"
     disk.mkdir()
     node = place.node(extra=["--wal-root", f"{target}/log/"])
@@ -128,7 +125,7 @@ def test_late_mount(place, _):
         node.client().call("GET", "profiles/kept")
 
 
-def test_corrupt_log_elsewhere(place, _):
+def test_corrupt_log_elsewhere(place):
     cluster = Cluster(place, extra=STEADY)
     first, slashed, linked = cluster.nodes
     slashed.wal = place.path / "slashed"
@@ -161,9 +158,3 @@ def test_ready_and_restore(place, holdfast):
     operator.backup(node)
     (place.path / "new/lost+found").mkdir(parents=True)
     operator.ok(None, "restore", operator.folder, "--base-root", f"{place.path}/new/")
-
-
-if __name__ == "__main__":
-    isolate_mounts()
-    run_apart((test_delete_on_full_disks, test_start_on_a_full_disk, test_inodes, test_descriptors, test_late_mount,
-               test_corrupt_log_elsewhere, test_ready_and_restore), *sys.argv[1:3], chosen=sys.argv[3:])

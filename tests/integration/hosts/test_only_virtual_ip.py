@@ -1,24 +1,22 @@
-#!/usr/bin/env python3
-"""Commands about single members, from a client that reaches only the virtual IP. Needs root.
-
-    only_virtual_ip.py DAEMON HOLDFAST [TEST...]
-"""
+"""Commands about single members, from a client that reaches only the virtual IP. Needs root."""
 import contextlib
 import json
 import os
 import pty
 import subprocess
-import sys
 import tarfile
 import types
 
-import _paths  # noqa: F401
-from cluster_tools import Cli, expect, own_id, quietly, run_tests
+import pytest
+
+from cluster_tools import Cli, expect, own_id, quietly
 from harness import Client, Workplace, wait_for
 from input_tools import contains, equal, status_of
 from steady import STEADY_ACTIVE
 from timing import DEADLINE
 from vip_rig import Rig, VipCluster, sh
+
+pytestmark = pytest.mark.root
 
 
 class Site:
@@ -64,7 +62,14 @@ class Site:
         return out.decode().replace("\r\n", "\n")
 
 
-def diagnostics_reach_every_member(site):
+@pytest.fixture(scope="module")
+def site(module_stack, holdfastd, holdfast):
+    rig = module_stack.enter_context(Rig())
+    place = module_stack.enter_context(Workplace(holdfastd))
+    return Site(rig, place, holdfast)
+
+
+def test_diagnostics_reach_every_member(site):
     ids = sorted(site.cluster.ids)
     for options in ((), ("--insecure",), ("--no-token",)):
         members = json.loads(site.run(*options, "ha", "doctor")[1])["Members"]
@@ -77,7 +82,7 @@ def diagnostics_reach_every_member(site):
     site.ok("files", "wait", "--all", "30s")
 
 
-def support_has_each_members_own_data(site):
+def test_support_has_each_members_own_data(site):
     site.ok("support", str(site.folder / "bundle.tar.gz"))
     with tarfile.open(site.folder / "bundle.tar.gz") as archive:
         parts = {one.name: archive.extractfile(one).read().decode() for one in archive if one.isfile()}
@@ -90,7 +95,7 @@ def support_has_each_members_own_data(site):
         equal({json.loads(line)["Node"] for line in own["journal.jsonl"].splitlines()}, {own_id(node)})
 
 
-def the_relay_adds_no_permission(site):
+def test_the_relay_adds_no_permission(site):
     admin, member = site.client(), own_id(site.passive())
     admin.call("POST", "users", {"Name": "plain"})
     token = admin.call("GET", "users/plain/token")["Token"]
@@ -104,14 +109,14 @@ def the_relay_adds_no_permission(site):
     equal(status_of(admin, "GET", "system/consensus/id?member=10.77.0.12"), 404)
 
 
-def drain_acts_on_the_named_member(site):
+def test_drain_acts_on_the_named_member(site):
     for node in (site.passive(), site.holder()):
         equal(json.loads(site.ok("ha", "drain", f"server-{node.k}"))["ConsensusID"], own_id(node))
         wait_for(lambda drained=node: site.rig.holders() not in ([], [drained.k]), 30, "another member to hold the address")
         equal(json.loads(site.ok("ha", "drain", f"server-{node.k}", "--for", "0"))["Seconds"], 0)
 
 
-def doctor_names_only_the_dead_member(site):
+def test_doctor_names_only_the_dead_member(site):
     dead = site.passive()
     dead.kill()
     code, out, _ = site.run("doctor")
@@ -127,20 +132,9 @@ def doctor_names_only_the_dead_member(site):
     wait_for(lambda: site.run("doctor")[0] == 0, 60, "the member to return", step=0.3)
 
 
-def the_holder_leaves(site):
+def test_the_holder_leaves(site):
     holder = site.holder()
     wait_for(lambda: site.client().call("POST", "system/consensus/failOverSafe?waitFor=1s"), 30, "all members to catch up")
     site.ok("ha", "leave", f"server-{holder.k}")
     wait_for(lambda: {row["ConsensusID"] for row in json.loads(site.ok("ha", "peers"))} == set(site.cluster.ids) - {own_id(holder)}, 30,
              "the other two to remain")
-
-
-def main():
-    with Rig() as rig, Workplace(sys.argv[1]) as place:
-        run_tests([diagnostics_reach_every_member, support_has_each_members_own_data, the_relay_adds_no_permission,
-                   drain_acts_on_the_named_member, doctor_names_only_the_dead_member, the_holder_leaves],
-                  Site(rig, place, sys.argv[2]), chosen=sys.argv[3:])
-
-
-if __name__ == "__main__":
-    main()

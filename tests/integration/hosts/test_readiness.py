@@ -1,15 +1,9 @@
-#!/usr/bin/env python3
-"""On a fresh node, the first write works after each sign of readiness: READY=1, /health/ready and GET info.
-
-    readiness.py DAEMON
-"""
+"""On a fresh node, the first write works after each sign of readiness: READY=1, /health/ready and GET info."""
 import os
 import socket
-import sys
 
-import _paths  # noqa: F401
-from cluster_tools import expect, quietly, run_tests
-from harness import Workplace, wait_for
+from cluster_tools import expect, quietly
+from harness import wait_for
 from timing import DEADLINE
 
 
@@ -18,7 +12,7 @@ def create_machine(client):
     expect(status == 201, f"the first write: {status} {data}")
 
 
-def after_notification(place):
+def test_after_notification(place):
     node = place.node("notified")
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as listener:
         listener.bind(str(place.path / "notify.sock"))
@@ -34,17 +28,12 @@ def after_notification(place):
         create_machine(node.client())
 
 
-def after_info(place):
+def test_after_info(place):
     node = place.node("polled").start(wait=False)
     client = node.client()
     wait_for(lambda: quietly(lambda: client.request("GET", "/api/v3/info")[0]) == 200, DEADLINE, "GET info", step=0.01)
     create_machine(client)
 
 
-def after_probe(place):
+def test_after_probe(place):
     create_machine(place.node("probed").start().client())
-
-
-if __name__ == "__main__":
-    with Workplace(sys.argv[1]) as workplace:
-        run_tests([after_notification, after_info, after_probe], workplace, chosen=sys.argv[2:])

@@ -1,7 +1,4 @@
-"""The audit trail: every way to a change, its outcome, floods, and a log without room.
-
-    audit.py DAEMON [TEST...]
-"""
+"""The audit trail: every way to a change, its outcome, floods, and a log without room."""
 import concurrent.futures
 import contextlib
 import http.client
@@ -10,16 +7,16 @@ import os
 import pathlib
 import re
 import signal
-import sys
 
-import _paths  # noqa: F401
+import pytest
+
 from cluster_tools import expect, own_id
 from etcd_tools import Grpc, by_role, etcd_cluster, refusal
 from harness import USER, need_root, wait_for
 from host_tools import mounted
 from input_tools import RAW, equal
 from log_reader_tools import Piped
-from pair_tools import become, metric, pair, run_apart
+from pair_tools import become, metric, pair
 
 QUIET = ["--log-format", "json", "--log-level", "error"]
 SECRET = "never-in-the-log"
@@ -48,7 +45,7 @@ def begin_creating(client, user):
                               {"Authorization": client.authorization, "Content-Type": "application/json"})
 
 
-def test_event_names(_):
+def test_event_names():
     """The trail knows the daemon's events by name, so a renamed one would vanish from it."""
     root = pathlib.Path(__file__).resolve().parents[3]
     rules = root / "actors/audit/rules.cpp"
@@ -229,6 +226,7 @@ def test_stalled_reader(place):
     expect(r'request="DELETE users/x\" time=0 event=forged"' in piped.text, piped.text[-500:])
 
 
+@pytest.mark.root
 def test_full_disk(place):
     need_root()
     with mounted(place.path / "logs", "size=1m") as folder:
@@ -251,8 +249,3 @@ def test_full_disk(place):
         api.call("POST", "kv", {"Changes": [{"Key": f"last/{number}", "Value": ""} for number in range(7)]})
         equal(node.terminate(), 0)
         equal([row["lines"] for row in lines(node, "audit_lines_dropped")], ["7"])
-
-
-if __name__ == "__main__":
-    run_apart((test_event_names, test_accounts, test_cluster, test_interrupted_write, test_pair, test_floods, test_stalled_reader,
-               test_killed, test_full_disk), sys.argv[1], chosen=sys.argv[2:])

@@ -1,21 +1,17 @@
-"""status, console, journal and trace against a cluster of three, while members hang and die. Requirement: C-23.
-
-    console_cli.py DAEMON CLI [TEST…]
-"""
+"""status, console, journal and trace against a cluster of three, while members hang and die. Requirement: C-23."""
 import json
-import os
 import re
 import signal
 import subprocess
-import sys
 import time
 
-import _paths  # noqa: F401
+import pytest
+
 from cluster_harness import STEADY, Cluster
-from cluster_tools import Cli, expect, own_id, run_tests, url_of, wait_member
+from cluster_tools import Cli, expect, own_id, url_of, wait_member
 from console_terminal import Terminal
 from console_tools import check_line
-from harness import PASSWORD, USER, Workplace, need_program, wait_for
+from harness import PASSWORD, USER, need_program, wait_for
 from roles import slow_call
 from timing import DEADLINE, figure, sized
 
@@ -54,7 +50,26 @@ def passives(cluster):
     return [node for node in cluster.nodes if node is not active]
 
 
-def any_member_shows_all(cli, cluster):
+@pytest.fixture(autouse=True, scope="module")
+def programs():
+    need_program("tmux")
+
+
+@pytest.fixture(scope="module")
+def cluster(module_place, cli):
+    cluster = Cluster(module_place, extra=STEADY).form()
+    for node in cluster.nodes:
+        wait_member(cluster, node)
+    all_well(cli, cluster)
+    return cluster
+
+
+@pytest.fixture(scope="module")
+def cli(module_place, holdfast):
+    return Cli(holdfast, module_place.path / "home")
+
+
+def test_any_member_shows_all(cli, cluster):
     for node in cluster.nodes:
         code, out, _ = cli.run(node, "status")
         expect(code == 1 and "3/3 up   failure tolerance 1" in out and "[default-password]" in out, out)
@@ -65,14 +80,20 @@ def any_member_shows_all(cli, cluster):
     expect(re.search(r"^Name +\| ConsensusID.*\nserver-", output(cli, node, "ha", "doctor", "-F", "table")), "doctor as a table")
 
 
-def a_recording_gives_the_same_screen(cli, cluster):
+def test_a_sound_cluster_ends_with_0(cli, cluster):
+    output(cli, cluster.nodes[0], "users", "password", USER, OTHER_PASSWORD)
+    wait_for(lambda: cli.run(cluster.nodes[0], "-P", OTHER_PASSWORD, "status")[0] == 0, 30, "a status without findings")
+    output(cli, cluster.nodes[0], "-P", OTHER_PASSWORD, "users", "password", USER, PASSWORD)
+
+
+def test_a_recording_gives_the_same_screen(cli, cluster):
     path = str(cli.home / "recording")
     live = output(cli, cluster.nodes[0], "console", "actors", "--record", path, "--every", "250ms", *sized(("--once",), ("--for", "6s")))
     expect("consensus" in live and output(cli, cluster.nodes[0], "console", "actors", "--replay", path) == live, live)
     expect(lines_of((cli.home / "recording").read_text()), "the recording is empty")
 
 
-def a_probe_is_followed_over_all_members(cli, cluster):
+def test_a_probe_is_followed_over_all_members(cli, cluster):
     active, (asked, other) = cluster.active(), passives(cluster)
     text = output(cli, asked, "trace", "probe")
     follower = ["received", "synced", "told"]
@@ -101,7 +122,7 @@ def a_probe_is_followed_over_all_members(cli, cluster):
             figure("share of a write's latency missing from its trace", 100 * abs(steps - client) / client, at_most=5, unit="%")
 
 
-def keys_change_the_cluster(cli, cluster):
+def test_keys_change_the_cluster(cli, cluster):
     target = passives(cluster)[0]
     name = name_of(cluster, target)
     to_its_vip = ["2", *["m"] * (cluster.nodes.index(target) + 1), "/", "vip", "Enter"]
@@ -140,7 +161,7 @@ def another_answers_for(cli, silent):
         expect(wanted in told and "does not respond; using" in told, f"{words} after {took:.1f} s: {told}")
 
 
-def a_hanging_endpoint_costs_two_seconds(cli, cluster):
+def test_a_hanging_endpoint_costs_two_seconds(cli, cluster):
     hung = passives(cluster)[0]
     cli.run(hung, "status")
     hung.process.send_signal(signal.SIGSTOP)
@@ -151,7 +172,7 @@ def a_hanging_endpoint_costs_two_seconds(cli, cluster):
     all_well(cli, cluster)
 
 
-def streams_outlive_their_member(cli, cluster):
+def test_streams_outlive_their_member(cli, cluster):
     """The active is killed while it relays a console and a journal."""
     dead, (one, two) = cluster.active(), passives(cluster)
     followed = cli.home / "followed"
@@ -178,7 +199,8 @@ def streams_outlive_their_member(cli, cluster):
     another_answers_for(cli, dead)
 
 
-def the_last_member_tells_that_nothing_is_written(cli, cluster):
+@pytest.mark.after("test_streams_outlive_their_member")
+def test_the_last_member_tells_that_nothing_is_written(cli, cluster):
     last, other = cluster.alive()
     other.kill()
     wait_for(lambda: last.client().call("GET", "system/consensus/active") == "", 30, "the last one to notice")
@@ -192,7 +214,8 @@ def the_last_member_tells_that_nothing_is_written(cli, cluster):
     expect("NO MEMBER RESPONDS" in output(cli, last, "status", code=2), "nobody is left")
 
 
-def one_order_after_all_were_restarted(cli, cluster):
+@pytest.mark.after("test_keys_change_the_cluster", "test_the_last_member_tells_that_nothing_is_written")
+def test_one_order_after_all_were_restarted(cli, cluster):
     restarted_ms = time.time() * 1000
     for node in cluster.nodes:
         node.start(wait=False)
@@ -201,27 +224,3 @@ def one_order_after_all_were_restarted(cli, cluster):
                if line["AtMs"] < restarted_ms] for node in cluster.nodes]
     expect(orders[0] == orders[1] == orders[2] and len({node for node, _ in orders[0]}) == 3, orders)
     expect("a drill" in output(cli, cluster.nodes[0], "journal", "--since", "1h"), "the reason of a control is kept")
-
-
-def a_sound_cluster_ends_with_0(cli, cluster):
-    output(cli, cluster.nodes[0], "users", "password", USER, OTHER_PASSWORD)
-    wait_for(lambda: cli.run(cluster.nodes[0], "-P", OTHER_PASSWORD, "status")[0] == 0, 30, "a status without findings")
-    output(cli, cluster.nodes[0], "-P", OTHER_PASSWORD, "users", "password", USER, PASSWORD)
-
-
-def main():
-    need_program("tmux")
-    with Workplace(sys.argv[1]) as place:
-        cluster = Cluster(place, extra=STEADY).form()
-        for node in cluster.nodes:
-            wait_member(cluster, node)
-        cli = Cli(os.path.abspath(sys.argv[2]), place.path / "home")
-        all_well(cli, cluster)
-        run_tests([any_member_shows_all, a_sound_cluster_ends_with_0, a_recording_gives_the_same_screen,
-                   a_probe_is_followed_over_all_members, keys_change_the_cluster, a_hanging_endpoint_costs_two_seconds,
-                   streams_outlive_their_member, the_last_member_tells_that_nothing_is_written,
-                   one_order_after_all_were_restarted], cli, cluster, chosen=sys.argv[3:])
-
-
-if __name__ == "__main__":
-    main()

@@ -1,21 +1,20 @@
 """The screens of `holdfast console`, from a recording: as text, and in a real terminal. Needs no daemon. Requirement: C-23.
 
-    console_screens.py DAEMON CLI [--write]
-
 --write puts what is drawn now into console_screens.txt, for a person to read before it is committed.
 """
 import pathlib
 import re
 import subprocess
-import sys
-import tempfile
 
-import _paths  # noqa: F401
-from cluster_tools import expect, run_tests
+import pytest
+
+from cluster_tools import expect
 from console_night import MOVE, PACE_MS, write_night
 from console_terminal import Terminal
 from harness import need_program
 from timing import DEADLINE
+
+pytestmark = pytest.mark.heavy
 
 KEPT = pathlib.Path(__file__).with_name("console_screens.txt")
 VIEWS = ["cluster", "actors", "writes", "address", "files", "journal", "findings", "supervision"]
@@ -24,11 +23,11 @@ TO_THE_END = ["}"] * 11 + ["p"]
 
 
 class Player:
-    def __init__(self, binary, folder):
+    def __init__(self, binary, folder, writes):
         self.binary, self.folder = binary, folder
         self.night = write_night(folder / "night.jsonl")
         self.kept = dict(re.findall(r"^==== (.*)\n((?:(?!====).*\n)*)", KEPT.read_text(encoding="utf-8"), re.M))
-        self.writes = "--write" in sys.argv
+        self.writes = writes
 
     def run(self, *words, size=(80, 24), night=None, locale="C.UTF-8"):
         variables = {"TZ": "UTC", "LC_ALL": locale, "COLUMNS": str(size[0]), "LINES": str(size[1])}
@@ -52,7 +51,16 @@ class Player:
         expect(seen == self.kept.get(name), f"{name} is\n{seen}\nand not\n{self.kept.get(name)}")
 
 
-def each_view_as_text(player):
+@pytest.fixture(scope="module")
+def player(request, module_place, holdfast):
+    need_program("tmux")
+    player = Player(holdfast, module_place.path, request.config.getoption("write"))
+    yield player
+    if player.writes and not request.session.testsfailed:
+        KEPT.write_text("".join(f"==== {name}\n{text}" for name, text in player.kept.items()), encoding="utf-8")
+
+
+def test_each_view_as_text(player):
     for size in SIZES:
         for view in VIEWS:
             player.compare(f"{view} {size[0]}x{size[1]}", player.once(view, size=size))
@@ -60,7 +68,7 @@ def each_view_as_text(player):
     expect(player.once(locale="C").isascii(), "ASCII alone where the locale has no UTF-8")
 
 
-def each_view_in_a_terminal(player):
+def test_each_view_in_a_terminal(player):
     with player.terminal() as terminal:
         for size in SIZES + [(40, 10), (7, 2), (200, 5), SIZES[0]]:
             terminal.resize(*size)
@@ -71,7 +79,7 @@ def each_view_in_a_terminal(player):
         terminal.shows("ended with 0")
 
 
-def insides_and_keys(player):
+def test_insides_and_keys(player):
     with player.terminal(size=SIZES[1]) as terminal:
         for name, keys, last in [("a member", ["1", "End", "Enter"], "connected directly"),
                                  ("a write", ["3", "Enter"], "slowest step"),
@@ -88,7 +96,7 @@ def insides_and_keys(player):
         expect((player.folder / name).read_text(encoding="utf-8") == player.kept["help"], "w writes what is seen")
 
 
-def back_over_the_hand_over(player):
+def test_back_over_the_hand_over(player):
     def view(text):
         return text.splitlines()[:2] + text.splitlines()[3:]  # without the line that says that it is paused
     before = player.once("--for", f"{(MOVE - 1) * PACE_MS + 1000}ms")
@@ -103,7 +111,7 @@ def back_over_the_hand_over(player):
     expect(early.returncode == 1 and 'cluster.Active is "server-2"' in early.stderr, early.stderr)
 
 
-def long_names_and_control_characters(player):
+def test_long_names_and_control_characters(player):
     night = write_night(player.folder / "long.jsonl", ["a" * 255, "ä" * 127 + "x", "\x1b]0;title\x07漢\u202e" + "z" * 230])
     with player.terminal(night, LC_ALL="C", NO_COLOR="1") as terminal:
         for key, view in enumerate(VIEWS, 1):
@@ -113,17 +121,3 @@ def long_names_and_control_characters(player):
             terminal.shows(text)
         expect(not re.search(r"\x1b\[[\d;]*3[1-7]m", terminal.text("-e")), "NO_COLOR")
         expect("title" not in terminal.tmux("display-message", "-p", "#{pane_title}"), "a name has steered the terminal")
-
-
-def main():
-    need_program("tmux")
-    with tempfile.TemporaryDirectory() as folder:
-        player = Player(str(pathlib.Path(sys.argv[2]).resolve()), pathlib.Path(folder))
-        run_tests([each_view_as_text, each_view_in_a_terminal, insides_and_keys, back_over_the_hand_over,
-                   long_names_and_control_characters], player)
-        if player.writes:
-            KEPT.write_text("".join(f"==== {name}\n{text}" for name, text in player.kept.items()), encoding="utf-8")
-
-
-if __name__ == "__main__":
-    main()

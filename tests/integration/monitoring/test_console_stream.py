@@ -1,7 +1,5 @@
 """The console's stream of three real members: one socket shows all, rights, controls, traces, the journal, and clients that do not read.
 
-usage: console_stream.py HOLDFASTD [TEST…]
-
 Requirements: LOG-05, C-23.
 """
 import contextlib
@@ -12,20 +10,22 @@ import pathlib
 import signal
 import socket
 import struct
-import sys
 import threading
 import time
 
-import _paths  # noqa: F401
+import pytest
+
 from cluster_harness import STEADY, Cluster, serve
-from cluster_tools import expect, own_id, run_tests
+from cluster_tools import expect, own_id
 from console_stream_tools import basic, roles
 from console_tools import PATH, Stream, fail_for_good, journal_of
-from harness import PASSWORD, USER, Workplace, wait_for
+from harness import PASSWORD, USER, wait_for
 from roles import slow_call
 from secret_search import holds
 from timing import DEADLINE, figure, sized
 from websocket_client import WebSocket
+
+pytestmark = pytest.mark.heavy
 
 NAMES = {"server-1", "server-2", "server-3"}
 
@@ -41,6 +41,11 @@ def add_user(cluster, name, password, *claims):
     client.call("PUT", f"users/{name}/password", {"Password": password})
     cluster.wait_at_rest()
     return basic(name, password)
+
+
+@pytest.fixture(scope="module")
+def cluster(module_place):
+    return Cluster(module_place, extra=STEADY).form()
 
 
 def test_one_socket_shows_all(cluster):
@@ -112,22 +117,6 @@ def test_rights(cluster):
         active.client().call("DELETE", "users/onlooker")
         wait_for(lambda: stream.next() is None, 10, "the stream to end with the rights of its user", step=0)
     expect(silent.receive(DEADLINE) is None, "who does not log in is sent away")
-
-
-def test_a_new_watch_misses_no_end(cluster):
-    _, passive, _ = roles(cluster)
-    finding = "actor-suspended", name_of(cluster, passive)
-    with Stream(passive) as steady, Stream(passive) as changing:
-        passive.client().call("POST", "system/actors/rotation/suspend")
-        for stream in (steady, changing):
-            stream.do(Do="watch", Kinds=["finding"])
-            stream.finding(*finding)
-        changing.do(Do="watch", Kinds=["node"])
-        passive.client().call("POST", "system/actors/rotation/resume")
-        steady.no_finding(*finding)
-        repeated = changing.do(Do="watch", Kinds=["finding"])
-        expect(any(line.get("Rule") == "default-password" for line in repeated), "the findings that stand were not repeated")
-        changing.no_finding(*finding)
 
 
 def test_controls(cluster):
@@ -235,6 +224,22 @@ def test_trace_of_an_actor(cluster):
         writer.join()
 
 
+def test_a_new_watch_misses_no_end(cluster):
+    _, passive, _ = roles(cluster)
+    finding = "actor-suspended", name_of(cluster, passive)
+    with Stream(passive) as steady, Stream(passive) as changing:
+        passive.client().call("POST", "system/actors/rotation/suspend")
+        for stream in (steady, changing):
+            stream.do(Do="watch", Kinds=["finding"])
+            stream.finding(*finding)
+        changing.do(Do="watch", Kinds=["node"])
+        passive.client().call("POST", "system/actors/rotation/resume")
+        steady.no_finding(*finding)
+        repeated = changing.do(Do="watch", Kinds=["finding"])
+        expect(any(line.get("Rule") == "default-password" for line in repeated), "the findings that stand were not repeated")
+        changing.no_finding(*finding)
+
+
 def resident(node):
     return int(pathlib.Path(f"/proc/{node.process.pid}/statm").read_text().split()[1]) * os.sysconf("SC_PAGESIZE")
 
@@ -257,44 +262,6 @@ def queued_for(stream):
     port = f":{stream.socket.connection.getsockname()[1]:04X}"
     with open("/proc/net/tcp") as table:
         return sum(int(row[4].partition(":")[0], 16) for row in map(str.split, table) if row[2].endswith(port))
-
-
-def test_clients_that_do_not_read(cluster):
-    """The kernel would take megabytes for each of them, so the test asks for the journal until it takes no more."""
-    active, _, _ = roles(cluster)
-    client = active.client()
-    for _ in range(500):
-        client.call("POST", "system/actors/vip/resume?why=" + "x" * 500)
-    alone = resident(active)
-    stalled = [Stream(active, query="?members=self") for _ in range(50)]
-    for stream in stalled:
-        stream.socket.connection.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
-        stream.socket.send(json.dumps({"Do": "watch", "EveryMs": 250, "Kinds": ["node", "actor"]}))
-    for _ in range(30):
-        stalled[0].socket.send(json.dumps({"Do": "history", "Kinds": ["journal"], "Last": 500}))
-    with Stream(active) as reader:
-        reader.do(Do="watch", Kinds=["node"], EveryMs=250, Members=[own_id(active)])
-        reader.until(lambda: len(reader.of_kind("node")) >= 8, "samples for a client that reads")
-        before = resident(active)
-        reader.until(lambda: len(reader.of_kind("node")) >= sized(10, 20), "more of them")
-        grown = resident(active) - before
-        print(f"50 clients that do not read: {(before - alone) >> 10} KiB for their connections, {grown >> 10} KiB more later", flush=True)
-        figure("memory growth with 50 consoles that do not read", grown >> 10, at_most=2048, unit="KiB")
-        queued = {}  # by the number of samples
-
-        def is_full():
-            samples = len(reader.of_kind("node"))
-            return queued.setdefault(samples, queued_for(stalled[0])) == queued.get(samples - 8)
-        reader.until(is_full, "the kernel to take nothing during eight samples")
-        more = [WebSocket(active, PATH + "?members=self") for _ in range(14)]
-        expect(more[-1].status == 503 and more[0].status == 101, "64 consoles a member")
-        a_trace_ends_with_its_client(active, reader)
-    stalled[0].socket.connection.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1 << 20)
-    stalled[0].socket.connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_WINDOW_CLAMP, 1 << 20)  # it does not grow with the buffer
-    gap = stalled[0].until(lambda: stalled[0].lines[-1]["Kind"] == "gap" and stalled[0].lines[-1], "the word on what was dropped")
-    expect(gap["Dropped"] > 0, gap)
-    for one in (*more, *(stream.socket for stream in stalled)):
-        one.close()
 
 
 def test_no_secret_is_told(cluster):
@@ -366,8 +333,39 @@ def test_members_die(cluster):
     expect(sum("the previous run stopped cleanly" in text for *_, text in again) == 3, again[-12:])
 
 
-if __name__ == "__main__":
-    with Workplace(sys.argv[1]) as place:
-        run_tests((test_one_socket_shows_all, test_rights, test_controls, test_bytes_that_are_no_text, test_marks, test_trace_of_an_actor,
-                   test_a_new_watch_misses_no_end, test_no_secret_is_told, test_members_die, test_clients_that_do_not_read),
-                  Cluster(place, extra=STEADY).form(), chosen=sys.argv[2:])
+def test_clients_that_do_not_read(cluster):
+    """The kernel would take megabytes for each of them, so the test asks for the journal until it takes no more."""
+    active, _, _ = roles(cluster)
+    client = active.client()
+    for _ in range(500):
+        client.call("POST", "system/actors/vip/resume?why=" + "x" * 500)
+    alone = resident(active)
+    stalled = [Stream(active, query="?members=self") for _ in range(50)]
+    for stream in stalled:
+        stream.socket.connection.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
+        stream.socket.send(json.dumps({"Do": "watch", "EveryMs": 250, "Kinds": ["node", "actor"]}))
+    for _ in range(30):
+        stalled[0].socket.send(json.dumps({"Do": "history", "Kinds": ["journal"], "Last": 500}))
+    with Stream(active) as reader:
+        reader.do(Do="watch", Kinds=["node"], EveryMs=250, Members=[own_id(active)])
+        reader.until(lambda: len(reader.of_kind("node")) >= 8, "samples for a client that reads")
+        before = resident(active)
+        reader.until(lambda: len(reader.of_kind("node")) >= sized(10, 20), "more of them")
+        grown = resident(active) - before
+        print(f"50 clients that do not read: {(before - alone) >> 10} KiB for their connections, {grown >> 10} KiB more later", flush=True)
+        figure("memory growth with 50 consoles that do not read", grown >> 10, at_most=2048, unit="KiB")
+        queued = {}  # by the number of samples
+
+        def is_full():
+            samples = len(reader.of_kind("node"))
+            return queued.setdefault(samples, queued_for(stalled[0])) == queued.get(samples - 8)
+        reader.until(is_full, "the kernel to take nothing during eight samples")
+        more = [WebSocket(active, PATH + "?members=self") for _ in range(14)]
+        expect(more[-1].status == 503 and more[0].status == 101, "64 consoles a member")
+        a_trace_ends_with_its_client(active, reader)
+    stalled[0].socket.connection.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1 << 20)
+    stalled[0].socket.connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_WINDOW_CLAMP, 1 << 20)  # it does not grow with the buffer
+    gap = stalled[0].until(lambda: stalled[0].lines[-1]["Kind"] == "gap" and stalled[0].lines[-1], "the word on what was dropped")
+    expect(gap["Dropped"] > 0, gap)
+    for one in (*more, *(stream.socket for stream in stalled)):
+        one.close()

@@ -1,7 +1,4 @@
-"""A crash leaves a report with a backtrace and the running actor: in the log, the journal, a finding and the support bundle.
-
-usage: crash_reports.py HOLDFASTD HOLDFAST PLANTED_FAULTS.SO [TEST...]
-"""
+"""A crash leaves a report with a backtrace and the running actor: in the log, the journal, a finding and the support bundle."""
 import ctypes
 import datetime
 import json
@@ -13,14 +10,14 @@ import resource
 import shutil
 import signal
 import subprocess
-import sys
 import tarfile
 import time
 
-import _paths  # noqa: F401
-from cluster_harness import STEADY, Cluster, serve
-from cluster_tools import Cli, expect, quietly, run_tests
-from harness import Workplace, skip_part, wait_for
+import pytest
+
+from cluster_harness import serve
+from cluster_tools import expect, quietly
+from harness import is_sanitized, skip, skip_part, wait_for
 from timing import DEADLINE
 
 DAY_MS = 86_400_000
@@ -91,8 +88,16 @@ def signal_thread(node, thread, number):
     expect(ctypes.CDLL(None).tgkill(node.process.pid, thread, int(number)) == 0, f"thread {thread} is gone")
 
 
-def faults_in_an_actor(place, cli, shim):
-    node = new_node(place, shim, "faults").start()
+@pytest.fixture(autouse=True, scope="module")
+def planted_faults(build, holdfastd):
+    if is_sanitized(holdfastd):
+        skip("a sanitizer handles these signals itself")
+    resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
+    return str(build / "tests/integration/planted_faults.so")
+
+
+def test_faults_in_an_actor(place, cli, planted_faults):
+    node = new_node(place, planted_faults, "faults").start()
     cases = {"null": signal.SIGSEGV, "call": signal.SIGSEGV, "assert": signal.SIGABRT, "throw": signal.SIGABRT}
     for count, (fault, number) in enumerate(cases.items(), 1):
         plant(node, fault)
@@ -119,9 +124,9 @@ def faults_in_an_actor(place, cli, shim):
     return expect(resolved.split()[0] == frame["function"], f"addr2line finds {resolved} at {frame}")
 
 
-def signals_while_an_actor_hangs(place, _, shim):
+def test_signals_while_an_actor_hangs(place, planted_faults):
     """The watchdog's signal arrives at an idle thread, and the report must still show the one that hangs."""
-    node = new_node(place, shim, "signals").start()
+    node = new_node(place, planted_faults, "signals").start()
     for count, number in enumerate((signal.SIGABRT, signal.SIGBUS, signal.SIGILL, signal.SIGFPE, signal.SIGSEGV), 1):
         plant(node, "hang")
         if count % 2:
@@ -137,8 +142,8 @@ def signals_while_an_actor_hangs(place, _, shim):
     node.kill()
 
 
-def stack_overflows(place, _, shim):
-    node = new_node(place, shim, "overflow").start()
+def test_stack_overflows(place, planted_faults):
+    node = new_node(place, planted_faults, "overflow").start()
     names = list(threads(node))
     expect({"main", "loop", "core", "journal"} <= set(names), f"{names}")
     for name in names:
@@ -150,26 +155,26 @@ def stack_overflows(place, _, shim):
     node.kill()
 
 
-def faults_in_the_handler(place, _, shim):
+def test_faults_in_the_handler(place, planted_faults):
     """Neither a corrupt stack nor a disk that hangs changes how the daemon dies."""
-    node = new_node(place, shim, "corrupt").start()
+    node = new_node(place, planted_faults, "corrupt").start()
     plant(node, "corrupt")
     report = report_after(node, signal.SIGSEGV)
     expect("actor=log_writer" in report and "corrupt_stack" in report, report)
-    node = new_node(place, shim, "hung-disk").start()
+    node = new_node(place, planted_faults, "hung-disk").start()
     node.process.send_signal(signal.SIGBUS)
     expect(node.wait_end(20) == -signal.SIGBUS, f"exit status {node.process.returncode}")
     expect(events(node.log_text(), "crash_frame") and not (node.root / "crashes").exists(), "the report is not in the log alone")
 
 
-def as_process_one(place, _, shim):
+def test_as_process_one(place, planted_faults):
     """As in a container. The kernel discards the signal with which the daemon would end itself."""
     unshare = ("unshare", "--pid", "--kill-child", "--mount-proc")
     if subprocess.run([*unshare, "true"], capture_output=True).returncode != 0:
         return skip_part("needs a PID namespace")
     (place.path / "first").mkdir()
     for name, status in {"assert": 134, "throw": 134, "null": -signal.SIGSEGV, "signal": 134, "hung-disk": 134}.items():
-        node = new_node(place, shim, f"first/{name}")
+        node = new_node(place, planted_faults, f"first/{name}")
         node.start(wrapper=unshare + node.wrapper)
         if name in ("signal", "hung-disk"):
             os.kill(int(pathlib.Path(f"/proc/{node.process.pid}/task/{node.process.pid}/children").read_text()), signal.SIGABRT)
@@ -181,8 +186,8 @@ def as_process_one(place, _, shim):
     return None
 
 
-def json_log_without_descriptors(place, _, shim):
-    node = new_node(place, shim, "json", "--log-format", "json").start()
+def test_json_log_without_descriptors(place, planted_faults):
+    node = new_node(place, planted_faults, "json", "--log-format", "json").start()
     resource.prlimit(node.process.pid, resource.RLIMIT_NOFILE, (3, 3))
     node.process.send_signal(signal.SIGABRT)
     expect(node.wait_end(20) == -signal.SIGABRT, "it did not die by the signal")
@@ -193,9 +198,9 @@ def json_log_without_descriptors(place, _, shim):
     expect(len((node.root / "crashes/pending").read_text().splitlines()) == len(rows), "the file differs from the log")
 
 
-def damaged_reports(place, cli, shim):
+def test_damaged_reports(place, cli, planted_faults):
     """None stops a start, ten reports are kept, and the finding ends by itself."""
-    node = new_node(place, shim, "damaged")
+    node = new_node(place, planted_faults, "damaged")
     folder = node.root / "crashes"
     folder.mkdir(parents=True)
     pending = folder / "pending"
@@ -236,8 +241,7 @@ def bundle(cli, node, *options):
         return {entry.name: packed.extractfile(entry).read().decode() for entry in packed if "/crashes/" in entry.name}
 
 
-def support(place, cli, _):
-    cluster = Cluster(place, extra=STEADY).form()
+def test_support(cli, cluster):
     first = cluster.nodes[0]
     for node, number in zip(cluster.nodes[1:], (signal.SIGBUS, signal.SIGILL), strict=True):
         node.process.send_signal(number)
@@ -251,16 +255,3 @@ def support(place, cli, _):
     wait_for(lambda: quietly(lambda: first.client().call("POST", "users", {"Name": "plain"}, {"Idempotency-Key": "plain"})), 20, "a write")
     token = first.client().call("GET", "users/plain/token")["Token"]
     expect(first.client(authorization=f"Bearer {token}").request("GET", "/api/v3/system/crashes")[0] == 403, "any user may read reports")
-
-
-def main():
-    resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
-    daemon, holdfast, shim = map(os.path.abspath, sys.argv[1:4])
-    tests = [faults_in_an_actor, signals_while_an_actor_hangs, stack_overflows, faults_in_the_handler, json_log_without_descriptors,
-             as_process_one, damaged_reports, support]
-    with Workplace(daemon) as place:
-        run_tests(tests, place, Cli(holdfast, place.path / "home"), shim, chosen=sys.argv[4:])
-
-
-if __name__ == "__main__":
-    main()

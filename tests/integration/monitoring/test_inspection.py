@@ -1,19 +1,14 @@
-#!/usr/bin/env python3
-"""`holdfast actors inspect`, `trace` and `why` on a cluster that serves all ports.
-
-    inspection.py DAEMON CLI [TEST…]
-"""
-import _paths  # noqa: F401
-
+"""`holdfast actors inspect`, `trace` and `why` on a cluster that serves all ports."""
 import contextlib
 import json
 import re
-import sys
+
+import pytest
 
 from cluster_harness import Cluster
-from cluster_tools import Cli, expect, quietly, run_tests
+from cluster_tools import Cli, expect, quietly
 from console_tools import Stream, check_line
-from harness import PASSWORD, USER, Workplace, free_port, wait_for
+from harness import PASSWORD, USER, free_port, wait_for
 from input_tools import contains, equal
 from steady import STEADY_ACTIVE
 from websocket_client import WebSocket
@@ -31,6 +26,18 @@ def inspected(cli, node, *words):
 
 def state_of(report):
     return {fact["Name"]: fact["Value"] for fact in report["State"]}
+
+
+@pytest.fixture(scope="module")
+def cluster(module_place):
+    members = Cluster(module_place, extra=[*STEADY_ACTIVE, "--etcd-port", str(free_port()), "--boot-port", str(free_port())]).form()
+    members.wait_at_rest()
+    return members
+
+
+@pytest.fixture(scope="module")
+def cli(module_place, holdfast):
+    return Cli(holdfast, module_place.path / "home")
 
 
 def test_every_actor_describes_itself(cluster, cli):
@@ -124,12 +131,3 @@ def test_refusals(cluster, cli):
         code, out, error = cli.run(active, "actors", *words)
         expect(code == 1 and not out and text in error, f"{words[:2]}: {code} {out} {error}")
     wait_for(lambda: quietly(lambda: f"a connection to {name}" in printed(cli, active, "why")), 20, "the lost member to be named")
-
-
-if __name__ == "__main__":
-    with Workplace(sys.argv[1]) as place:
-        members = Cluster(place, extra=[*STEADY_ACTIVE, "--etcd-port", str(free_port()), "--boot-port", str(free_port())]).form()
-        members.wait_at_rest()
-        run_tests([test_every_actor_describes_itself, test_a_stuck_actor_shows_its_queue, test_tasks_are_bounded_and_hold_no_secret,
-                   test_a_filter_finds_one_request_among_many, test_refusals], members, Cli(sys.argv[2], place.path / "home"),
-                  chosen=sys.argv[3:])

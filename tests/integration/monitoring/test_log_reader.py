@@ -1,19 +1,14 @@
-"""A reader of the daemon's stderr that stands still changes nothing but a counter of lost lines (LOG-05).
-
-usage: log_reader.py HOLDFASTD
-"""
+"""A reader of the daemon's stderr that stands still changes nothing but a counter of lost lines (LOG-05)."""
 import re
 import resource
 import signal
-import sys
 
-import _paths  # noqa: F401
-from cluster_tools import expect, run_tests
-from harness import Workplace, wait_for
+from cluster_tools import expect
+from harness import wait_for
 from log_reader_tools import Piped
 
 
-def stands_still(place):
+def test_stands_still(place):
     """The node serves and writes on. The reader then gets whole lines in order, and hears how many are missing."""
     piped = Piped(place, "still")
     wait_for(lambda: piped.log(200) or piped.lost() > 0, 120, "lines to be dropped")
@@ -30,7 +25,7 @@ def stands_still(place):
     expect(piped.node.terminate() == 0, "it ends in order while nobody reads")
 
 
-def killed(place):
+def test_killed(place):
     """While the reader keeps up, no line waits in the process."""
     piped = Piped(place, "killed")
     piped.log(20)
@@ -38,19 +33,10 @@ def killed(place):
     expect(piped.numbers() == list(range(20)), "every line is there after SIGKILL")
 
 
-def aborted(place):
+def test_aborted(place):
     """An abort waits for the reader only for a moment."""
     piped = Piped(place, "aborted")
     resource.prlimit(piped.node.process.pid, resource.RLIMIT_CORE, (0, 0))
     piped.log(200)
     piped.node.process.send_signal(signal.SIGABRT)
     expect(piped.node.wait_end(60) == -signal.SIGABRT, "an abort ends it while nobody reads")
-
-
-def main():
-    with Workplace(sys.argv[1]) as place:
-        run_tests([stands_still, killed, aborted], place)
-
-
-if __name__ == "__main__":
-    main()

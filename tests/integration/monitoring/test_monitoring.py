@@ -1,7 +1,5 @@
 """What Prometheus, a collector of logs and systemd get from three members, which all start from one file of dr-provision's
 variables (CFG-01, B-09, B-10, LOG-05, C-31).
-
-usage: monitoring.py HOLDFASTD
 """
 import contextlib
 import http.client
@@ -10,12 +8,12 @@ import os
 import re
 import socket
 import ssl
-import sys
 
-import _paths  # noqa: F401
+import pytest
+
 from cluster_harness import STEADY, Cluster
-from cluster_tools import expect, own_id, peers, quietly, run_tests
-from harness import Workplace, client_context, free_port, wait_for
+from cluster_tools import expect, own_id, peers, quietly
+from harness import client_context, free_port, wait_for
 from timing import DEADLINE
 
 SHARED = {"RS_BINL_PORT": "4011", "RS_FORCE_STATIC": "true", "RS_PLUGIN_COMM_ROOT": "/var/run", "RS_HA_ID": "testers",
@@ -61,7 +59,12 @@ class Watched:
         return {name: float(value) for name, value in rows}
 
 
-def settings_of_dr_provision(watched):
+@pytest.fixture(scope="module")
+def watched(module_place):
+    return Watched(module_place)
+
+
+def test_settings_of_dr_provision(watched):
     """B-10: they start the daemon; those without effect are named once, and --tls-min-version holds."""
     node = watched.cluster.nodes[1]
     warnings = [line for line in node.log_text().splitlines() if "settings of dr-provision" in line]
@@ -74,7 +77,7 @@ def settings_of_dr_provision(watched):
         expect(not quietly(lambda: older.wrap_socket(plain)), "TLS 1.2 is refused")
 
 
-def logs(watched):
+def test_logs(watched):
     """LOG-05: one JSON object a line, and its priority in front where the stream is the journal."""
     first, second, _ = watched.cluster.nodes
     rows = [json.loads(line) for line in second.log_text().split("\n")[:-1]]
@@ -85,7 +88,7 @@ def logs(watched):
         expect(line[:3] == priorities[json.loads(line[3:])["level"]], line)
 
 
-def metrics(watched):
+def test_metrics(watched):
     active = watched.cluster.active()
     passive = next(node for node in watched.cluster.nodes if node is not active)
     before = watched.metrics(active), watched.metrics(passive)
@@ -108,7 +111,7 @@ def metrics(watched):
         expect(sum(row.startswith(f"holdfast_peer_{name}{{") for row in seen) == 2, f"{name} of both others")
 
 
-def strangers(watched):
+def test_strangers(watched):
     """The port gives the metrics and nothing else, and clients that say nothing keep nobody out for long."""
     node = watched.cluster.nodes[0]
     expect(watched.ask(node, path="/api/v3/info")[0] == 404 and watched.ask(node, "POST")[0] == 404, "nothing else")
@@ -122,7 +125,7 @@ def strangers(watched):
         expect(watched.ask(node)[0] == 200, "one address has taken the places of all")
 
 
-def a_member_is_lost(watched):
+def test_a_member_is_lost(watched):
     """C-31: the status text says how many may fail. The metrics tell of the election and of the link."""
     cluster = watched.cluster
     lost = cluster.active()
@@ -137,12 +140,3 @@ def a_member_is_lost(watched):
     name = next(row.get("Name") or row["ConsensusID"] for row in peers(active) if row["ConsensusID"] == own_id(lost))
     expect(down == [f'holdfast_peer_link_up{{peer="{name}"}}'], f"{down}")
     expect(active.terminate() == 0, "it ends in order while its ports listen")
-
-
-def main():
-    with Workplace(sys.argv[1]) as workplace:
-        run_tests([settings_of_dr_provision, logs, metrics, strangers, a_member_is_lost], Watched(workplace))
-
-
-if __name__ == "__main__":
-    main()

@@ -1,12 +1,11 @@
-#!/usr/bin/env python3
 """The web page in Chromium, at the virtual address of three real members, by keyboard alone. Needs root.
 
-    page.py DAEMON [--timed]
-
---timed, for a quiet machine, also measures how soon the overview is there, how soon it goes on after a kill, and what ten pages cost.
+With HOLDFAST_QUIET_MACHINE=1 it also measures how soon the overview is there, how soon it goes on after a kill, and what ten pages cost.
 Requirements: B-16, C-23.
 """
-import _paths  # noqa: F401
+import pytest
+
+import page_machines
 from page_browser import Browser, Keys, webdriver  # first: it may start the test anew
 
 import base64
@@ -20,22 +19,21 @@ import signal
 import socket
 import ssl
 import statistics
-import sys
 import threading
 import time
 import urllib.parse
 
 from cluster_harness import serve
-from cluster_tools import expect, own_id, peer_ids, quietly, run_tests
+from cluster_tools import expect, own_id, peer_ids, quietly
 from harness import PASSWORD, USER, Workplace, wait_for
 from input_tools import equal
-from page_machines import follows_a_log_through_a_failover, shows_machines_as_far_as_permitted, shows_the_progress_of_machines
 from page_tools import key_of, log_in
 from steady import STEADY_ACTIVE
-from timing import SOAK, figure
+from timing import QUIET, SOAK, figure
 from vip_rig import Rig, VipCluster, enter
 
-TIMED = "--timed" in sys.argv
+pytestmark = [pytest.mark.root, pytest.mark.browser, pytest.mark.time_limit(240)]
+
 PORTAL, FOREIGN = "https://10.77.0.10:4443", "https://127.0.0.1:4443"
 MARKUP = "<img src=x onerror=alert(1)>"
 OF_THE_NETWORK = "Failed to load resource", "WebSocket connection to", "WebSocket is already in"
@@ -100,7 +98,26 @@ def kept_to_itself(cluster, browser, *expected):
     expect(not strangers, f"requests to others, or with the token: {strangers}")
 
 
-def logs_in_and_shows_all_members(cluster, browser):
+@pytest.fixture(scope="module")
+def cluster(module_stack, holdfastd):
+    rig = module_stack.enter_context(Rig())
+    place = module_stack.enter_context(Workplace(holdfastd))
+    cluster = VipCluster(rig, place, extra=["--ui-origin", PORTAL + "/", "--services-root", str(place.path),
+                                            *(() if QUIET else STEADY_ACTIVE)])
+    cluster.node(1).extra += ["--etcd-local", "127.0.0.1:2379", "--etcd-local-user", USER]
+    cluster.form().active()
+    return cluster
+
+
+@pytest.fixture(scope="module")
+def browser(module_stack, cluster):
+    own = [(node.root / "server.crt").read_text() for node in cluster.nodes]
+    shared = wait_for(lambda: (pem := quietly(lambda: ssl.get_server_certificate((cluster.rig.vip, 8092)))) not in own and pem, 30,
+                      "the cluster's certificate")
+    return module_stack.enter_context(Browser(cluster.workplace.path, [key_of(pem) for pem in (shared, *own)]))
+
+
+def test_logs_in_and_shows_all_members(cluster, browser):
     page = f"https://{cluster.rig.vip}:8092"
     browser.driver.get(page + "/")
     browser.sees("Log in")
@@ -111,14 +128,15 @@ def logs_in_and_shows_all_members(cluster, browser):
     browser.sees("3 of 3 up, failure tolerance 1")
     browser.sees("still has the default password")
     shown = []
-    for _ in range(5 if TIMED else 1):
+    for _ in range(5 if QUIET else 1):
         browser.driver.refresh()
         shown.append(round(wait_for(lambda: browser.run("return window.shownMs"), 30, "the overview", step=0.3)))
     figure("web page: overview shown after a reload", statistics.median(shown), at_most=300, unit="ms")
     expect(not browser.driver.get_cookies() and browser.run("return localStorage.length") == 0, "something outlives the tab")
 
 
-def every_view_is_legible_and_shows_markup_as_text(cluster, browser):
+@pytest.mark.after("test_logs_in_and_shows_all_members")
+def test_every_view_is_legible_and_shows_markup_as_text(cluster, browser):
     active = cluster.active()
     admin = active.client()
     admin.call("POST", "profiles", {"Name": "marked", "Description": MARKUP})
@@ -149,7 +167,21 @@ def every_view_is_legible_and_shows_markup_as_text(cluster, browser):
     kept_to_itself(cluster, browser, "WebSocket is closed before")  # the page abandons a slow connection and opens another
 
 
-def draws_the_actors_and_explains_a_wait(cluster, browser):
+@pytest.mark.after("test_logs_in_and_shows_all_members")
+def test_offers_the_join_command(cluster, browser):
+    browser.go("members", "Add member")
+    browser.use("Add member")
+    browser.use("Show join command")
+    browser.sees("holdfast ha join hfjoin1.", "dialog")
+    (token,) = cluster.active().client().call("GET", "system/consensus/joinTokens")["Tokens"]
+    expect(f"hfjoin1.{token['Id']}." in browser.text("dialog code"), "the command has another token")
+    browser.check_legible("the join command")
+    close_task(browser)
+    browser.go("overview", "Recent events")
+
+
+@pytest.mark.after("test_logs_in_and_shows_all_members")
+def test_draws_the_actors_and_explains_a_wait(cluster, browser):
     active = cluster.active()
     passive = next(node for node in cluster.nodes if node is not active)
     browser.go(f"actors/server-{active.k}", f"Message rates on server-{active.k}")
@@ -200,7 +232,8 @@ def save_key(browser, button="Save"):
     wait_for(lambda: not browser.text(".editor"), 30, "the form to close")
 
 
-def edits_keys_without_damage(cluster, browser):
+@pytest.mark.after("test_every_view_is_legible_and_shows_markup_as_text")
+def test_edits_keys_without_damage(cluster, browser):
     admin, name = cluster.active().client(), "app/new #1?ü%"
     browser.go("keys", "app/marked")
     browser.use("New key")
@@ -248,7 +281,8 @@ def download(browser, folder, name):
     return wait_for(lambda: next(folder.glob("*.html"), None), 30, "the download").read_bytes()
 
 
-def downloads_files(cluster, browser):
+@pytest.mark.after("test_logs_in_and_shows_all_members")
+def test_downloads_files(cluster, browser):
     name, content = "a #1 ü%.html", b"<script>document.title = 'ran'</script>".ljust(3 << 20)
     cluster.active().client().call("POST", "files/web/" + urllib.parse.quote(name), content, {"Content-Type": "text/html"})
     browser.go("files/files/web", "3 MiB")
@@ -258,7 +292,8 @@ def downloads_files(cluster, browser):
     kept_to_itself(cluster, browser, *OF_THE_NETWORK[1:])
 
 
-def shows_addresses_priorities_and_log_times(cluster, browser):
+@pytest.mark.after("test_logs_in_and_shows_all_members")
+def test_shows_addresses_priorities_and_log_times(cluster, browser):
     admin = cluster.active().client()
     admin.call("POST", "system/consensus/priorities", {"Member": "server-2", "Priority": 77})
     browser.go("members", "10.88.0.13:8093")
@@ -281,7 +316,8 @@ def shows_addresses_priorities_and_log_times(cluster, browser):
         for node in cluster.nodes for line in node.client().call("GET", "logs") if "logged-before" in line["Message"]))
 
 
-def shows_the_etcd_keyspace_where_it_is_used(cluster, browser):
+@pytest.mark.after("test_every_view_is_legible_and_shows_markup_as_text")
+def test_shows_the_etcd_keyspace_where_it_is_used(cluster, browser):
     """Only the first member serves etcd."""
     def keys_at(node, token, user=USER):
         browser.driver.get(f"https://{node.address}:8092/ui/#/keys")
@@ -317,35 +353,8 @@ def shows_the_etcd_keyspace_where_it_is_used(cluster, browser):
     browser.errors(), browser.requested()  # the next test looks only at its own
 
 
-def reads_without_a_quorum(cluster, browser):
-    page, node = browser.driver.current_url, cluster.active()
-    others = [one for one in cluster.nodes if one is not node]
-    node.client().call("POST", "files/stale/old.html", b"old", {"Content-Type": "application/octet-stream"})
-    wait_for(lambda: node.client().request("GET", "/api/v3/files/stale/old.html?consistency=local")[0] == 200, 30, "its copy")
-    for other in others:
-        other.signal(signal.SIGSTOP)
-    browser.sees("own address:", ".notice")
-    browser.sees(f"server-{node.k}", ".notice")  # it served the page, and has given up the virtual IP
-    browser.driver.get(f"https://{node.address}:8092/ui/")
-    log_in(browser, USER, PASSWORD)
-    browser.sees("Writes unavailable")
-    for view, text in {"keys": "app/marked", "objects/profiles": MARKUP, "objects/profiles/global": '"global"', "files/files/stale": "3 B"}.items():
-        browser.go(view, text)
-        browser.sees("Possibly stale", "main")
-    equal(download(browser, cluster.workplace.path / "stale", "old.html"), b"old")
-    browser.go("keys", "etcd keyspace")
-    edit_key(browser, "app/marked", "Value", " kept")
-    for other in others:
-        other.signal(signal.SIGCONT)
-    wait_for(lambda: "Possibly stale" not in browser.text(), 60, "current data")
-    equal(browser.run("return document.querySelector('textarea').value"), MARKUP + " kept")
-    browser.use("Sign out")
-    cluster.active(60)
-    browser.driver.get(page)
-    browser.sees("3 of 3 up")
-
-
-def an_accepted_switchover_is_not_done(_, browser):
+@pytest.mark.after("test_logs_in_and_shows_all_members")
+def test_an_accepted_switchover_is_not_done(browser):
     """The virtual IP responds before the role moves. Here the page gets that response, and the role stays."""
     browser.go("overview", "Recent events")
     browser.run("""const real = fetch;
@@ -362,7 +371,9 @@ def an_accepted_switchover_is_not_done(_, browser):
     close_task(browser)
 
 
-def tasks_say_what_will_happen_and_do_it(cluster, browser):
+@pytest.mark.only_if(SOAK)
+@pytest.mark.after("test_logs_in_and_shows_all_members")
+def test_tasks_say_what_will_happen_and_do_it(cluster, browser):
     first = cluster.active()
     passive = next(node for node in cluster.nodes if node is not first)
     browser.go(f"actors/server-{passive.k}/rotation", "Watched by")
@@ -397,14 +408,30 @@ def seconds_away(browser):
     return int(told.group(1)) if told else 0
 
 
-def goes_on_at_the_next_holder(cluster, browser):
+@pytest.mark.after("test_logs_in_and_shows_all_members")
+def test_shows_the_progress_of_machines(cluster, browser):
+    page_machines.shows_the_progress_of_machines(cluster, browser)
+
+
+@pytest.mark.after("test_shows_the_progress_of_machines")
+def test_follows_a_log_through_a_failover(cluster, browser):
+    page_machines.follows_a_log_through_a_failover(cluster, browser)
+
+
+@pytest.mark.after("test_follows_a_log_through_a_failover")
+def test_shows_machines_as_far_as_permitted(cluster, browser):
+    page_machines.shows_machines_as_far_as_permitted(cluster, browser)
+
+
+@pytest.mark.after("test_logs_in_and_shows_all_members")
+def test_goes_on_at_the_next_holder(cluster, browser):
     browser.go("overview", "Recent events")
     holder, certificate = cluster.active(), ssl.get_server_certificate((cluster.rig.vip, 8092))
     browser.sees(f"active: server-{holder.k}")
     began = time.monotonic()
     holder.kill()
     browser.sees("2 of 3 up, failure tolerance 0", "header")
-    if TIMED:
+    if QUIET:
         figure("web page: live again after the active member is killed", time.monotonic() - began, at_most=3)
     browser.sees(f"active: server-{cluster.active().k}")
     expect(ssl.get_server_certificate((cluster.rig.vip, 8092)) == certificate, "the next holder shows another certificate")
@@ -427,7 +454,9 @@ def cpu_seconds(node):
     return sum(int(path.read_text().split()[0]) for path in pathlib.Path(f"/proc/{node.process.pid}/task").glob("*/schedstat")) / 1e9
 
 
-def ten_pages_cost_little(cluster, browser):
+@pytest.mark.only_if(QUIET)
+@pytest.mark.after("test_logs_in_and_shows_all_members")
+def test_ten_pages_cost_little(cluster, browser):
     def share():
         before = [cpu_seconds(node) for node in cluster.nodes]
         time.sleep(10)
@@ -452,45 +481,37 @@ def ten_pages_cost_little(cluster, browser):
     figure("web page: CPU cost of ten open pages per member", max(costs), at_most=2, unit="%")
 
 
-ATTEMPTS = """
-const [api, token, done] = arguments;
-const read = options => fetch(`${api}/profiles`, options).then(answer => answer.json()).then(() => 'read', () => 'refused');
-const socket = path => new Promise(told => Object.assign(new WebSocket(api.replace('https', 'wss') + path),
-  {onmessage: () => told('read'), onopen: event => event.target.send('register *.*.*'), onclose: () => told('refused')}));
-const post = {method: 'POST', body: '{"Name": "forged"}', credentials: 'include'};
-Promise.all([read({credentials: 'include'}), read({...post, mode: 'no-cors'}), read({...post, headers: {'Content-Type': 'application/json'}}),
-  socket('/ws'), socket('/system/console'), read({headers: {Authorization: `Bearer ${token}`}}),
-  read({method: 'POST', body: '{"Name": "by-token"}', headers: {Authorization: `Bearer ${token}`, 'Content-Type': 'application/json'}})]).then(done);
-"""
-
-
-def foreign_pages_get_nothing(cluster, browser):
-    """A member never asks a browser for a password, so something else at its address does, while it is away."""
-    node, page = cluster.node(1), browser.driver.current_url
-    api, token = f"https://{node.address}:8092/api/v3", browser.run("return sessionStorage.token")
-    with contextlib.ExitStack() as stack:
-        enter(cluster.rig.ns(1))
-        stack.enter_context(other_site(node, (node.address, 8092)))
-        enter(cluster.rig.client)
-        browser.driver.get(api.replace("//", f"//{USER}:{PASSWORD}@") + "/info")
-    serve(node.start())
-    browser.driver.get(api + "/system/actors")
-    browser.sees("log_writer")  # so the browser adds the password by itself
-    with other_site(node, ("0.0.0.0", 4443)):
-        for site, with_token in ((PORTAL, "read"), (FOREIGN, "refused")):
-            browser.driver.get(site)
-            got = browser.driver.execute_async_script(ATTEMPTS, api, token)
-            expect(got == ["refused"] * 5 + [with_token] * 2, f"{site}: {got}")
-        browser.run("Object.assign(document.body.appendChild(document.createElement('form')), {method: 'POST', action: arguments[0]}).submit()",
-                    api + "/system/actors/rotation/suspend")
-        browser.sees("Cross-origin requests cannot")
-    names = [one["Name"] for one in node.client().call("GET", "profiles")]
-    expect("by-token" in names and "forged" not in names, f"profiles: {names}")
+@pytest.mark.after("test_shows_the_etcd_keyspace_where_it_is_used")
+def test_reads_without_a_quorum(cluster, browser):
+    page, node = browser.driver.current_url, cluster.active()
+    others = [one for one in cluster.nodes if one is not node]
+    node.client().call("POST", "files/stale/old.html", b"old", {"Content-Type": "application/octet-stream"})
+    wait_for(lambda: node.client().request("GET", "/api/v3/files/stale/old.html?consistency=local")[0] == 200, 30, "its copy")
+    for other in others:
+        other.signal(signal.SIGSTOP)
+    browser.sees("own address:", ".notice")
+    browser.sees(f"server-{node.k}", ".notice")  # it served the page, and has given up the virtual IP
+    browser.driver.get(f"https://{node.address}:8092/ui/")
+    log_in(browser, USER, PASSWORD)
+    browser.sees("Writes unavailable")
+    for view, text in {"keys": "app/marked", "objects/profiles": MARKUP, "objects/profiles/global": '"global"', "files/files/stale": "3 B"}.items():
+        browser.go(view, text)
+        browser.sees("Possibly stale", "main")
+    equal(download(browser, cluster.workplace.path / "stale", "old.html"), b"old")
+    browser.go("keys", "etcd keyspace")
+    edit_key(browser, "app/marked", "Value", " kept")
+    for other in others:
+        other.signal(signal.SIGCONT)
+    wait_for(lambda: "Possibly stale" not in browser.text(), 60, "current data")
+    equal(browser.run("return document.querySelector('textarea').value"), MARKUP + " kept")
+    browser.use("Sign out")
+    cluster.active(60)
     browser.driver.get(page)
     browser.sees("3 of 3 up")
 
 
-def keeps_the_last_picture_of_a_member_that_went(cluster, browser):
+@pytest.mark.after("test_logs_in_and_shows_all_members")
+def test_keeps_the_last_picture_of_a_member_that_went(cluster, browser):
     node, page = cluster.node(1), browser.driver.current_url
     admin = cluster.active().client()
     admin.call("POST", "roles", {"Name": "looks", "Claims": [{"scope": "system", "action": "list", "specific": "*"}]})
@@ -516,33 +537,48 @@ def keeps_the_last_picture_of_a_member_that_went(cluster, browser):
     browser.driver.get(page)
 
 
-def shows_a_failing_service(cluster, browser):
-    """All members share one --services-root, so all fail and the role stays."""
-    root = cluster.workplace.path
-    definition, status = root / "etc/holdfast/services/proxy.yaml", root / "run/holdfast-run/proxy/status.json"
-    for file in (status, definition):
-        file.parent.mkdir(parents=True)
-        file.write_text(json.dumps({"Status": {"State": "stopped", "Failing": True, "Error": MARKUP}}))
-    browser.go("services", "proxy")
-    for text in ("failing", MARKUP):
-        browser.sees(text, "table")
-    definition.unlink()
-    browser.sees("No member has")
+ATTEMPTS = """
+const [api, token, done] = arguments;
+const read = options => fetch(`${api}/profiles`, options).then(answer => answer.json()).then(() => 'read', () => 'refused');
+const socket = path => new Promise(told => Object.assign(new WebSocket(api.replace('https', 'wss') + path),
+  {onmessage: () => told('read'), onopen: event => event.target.send('register *.*.*'), onclose: () => told('refused')}));
+const post = {method: 'POST', body: '{"Name": "forged"}', credentials: 'include'};
+Promise.all([read({credentials: 'include'}), read({...post, mode: 'no-cors'}), read({...post, headers: {'Content-Type': 'application/json'}}),
+  socket('/ws'), socket('/system/console'), read({headers: {Authorization: `Bearer ${token}`}}),
+  read({method: 'POST', body: '{"Name": "by-token"}', headers: {Authorization: `Bearer ${token}`, 'Content-Type': 'application/json'}})]).then(done);
+"""
 
 
-def offers_the_join_command(cluster, browser):
-    browser.go("members", "Add member")
-    browser.use("Add member")
-    browser.use("Show join command")
-    browser.sees("holdfast ha join hfjoin1.", "dialog")
-    (token,) = cluster.active().client().call("GET", "system/consensus/joinTokens")["Tokens"]
-    expect(f"hfjoin1.{token['Id']}." in browser.text("dialog code"), "the command has another token")
-    browser.check_legible("the join command")
-    close_task(browser)
+@pytest.mark.after("test_keeps_the_last_picture_of_a_member_that_went")
+def test_foreign_pages_get_nothing(cluster, browser):
+    """A member never asks a browser for a password, so something else at its address does, while it is away."""
+    node, page = cluster.node(1), browser.driver.current_url
+    api, token = f"https://{node.address}:8092/api/v3", browser.run("return sessionStorage.token")
+    with contextlib.ExitStack() as stack:
+        enter(cluster.rig.ns(1))
+        stack.enter_context(other_site(node, (node.address, 8092)))
+        enter(cluster.rig.client)
+        browser.driver.get(api.replace("//", f"//{USER}:{PASSWORD}@") + "/info")
+    serve(node.start())
+    browser.driver.get(api + "/system/actors")
+    browser.sees("log_writer")  # so the browser adds the password by itself
+    with other_site(node, ("0.0.0.0", 4443)):
+        for site, with_token in ((PORTAL, "read"), (FOREIGN, "refused")):
+            browser.driver.get(site)
+            got = browser.driver.execute_async_script(ATTEMPTS, api, token)
+            expect(got == ["refused"] * 5 + [with_token] * 2, f"{site}: {got}")
+        browser.run("Object.assign(document.body.appendChild(document.createElement('form')), {method: 'POST', action: arguments[0]}).submit()",
+                    api + "/system/actors/rotation/suspend")
+        browser.sees("Cross-origin requests cannot")
+    names = [one["Name"] for one in node.client().call("GET", "profiles")]
+    expect("by-token" in names and "forged" not in names, f"profiles: {names}")
+    browser.driver.get(page)
+    browser.sees("3 of 3 up")
+
+
+@pytest.mark.after("test_logs_in_and_shows_all_members")
+def test_removes_a_member_and_changes_the_password(cluster, browser):
     browser.go("overview", "Recent events")
-
-
-def removes_a_member_and_changes_the_password(cluster, browser):
     cluster.node(1).kill()
     active = cluster.active()
     browser.sees("2 of 3 up")
@@ -567,7 +603,24 @@ def removes_a_member_and_changes_the_password(cluster, browser):
     browser.sees("2 of 2 up")
 
 
-def changes_the_address_and_ends_the_cluster(cluster, browser):
+@pytest.mark.after("test_logs_in_and_shows_all_members")
+def test_shows_a_failing_service(cluster, browser):
+    """All members share one --services-root, so all fail and the role stays."""
+    root = cluster.workplace.path
+    definition, status = root / "etc/holdfast/services/proxy.yaml", root / "run/holdfast-run/proxy/status.json"
+    for file in (status, definition):
+        file.parent.mkdir(parents=True)
+        file.write_text(json.dumps({"Status": {"State": "stopped", "Failing": True, "Error": MARKUP}}))
+    browser.go("services", "proxy")
+    for text in ("failing", MARKUP):
+        browser.sees(text, "table")
+    definition.unlink()
+    browser.sees("No member has")
+
+
+@pytest.mark.only_if(SOAK)
+@pytest.mark.after("test_removes_a_member_and_changes_the_password")
+def test_changes_the_address_and_ends_the_cluster(cluster, browser):
     def open_at(node, view):
         browser.driver.get(f"https://{node.address}:8092/ui/#/{view}")
         log_in(browser, USER, NEW_PASSWORD)
@@ -589,35 +642,10 @@ def changes_the_address_and_ends_the_cluster(cluster, browser):
     wait_for(lambda: not last.state_file()["ConsensusEnabled"], 30, "a node that stands alone")
 
 
-def no_ui(cluster, _):
+@pytest.mark.after("test_removes_a_member_and_changes_the_password")
+def test_no_ui(cluster):
     node = cluster.node(1)
     node.extra.append("--no-ui")
     node.start(wait=False)
     status = wait_for(lambda: quietly(lambda: node.client(authorization="").request("GET", "/ui/")[0]), 30, "an answer")
     expect(status != 200, "--no-ui serves the page")
-
-
-def main():
-    with Rig() as rig, Workplace(sys.argv[1]) as place:
-        cluster = VipCluster(rig, place, extra=["--ui-origin", PORTAL + "/", "--services-root", str(place.path),
-                                                *(() if TIMED else STEADY_ACTIVE)])
-        cluster.node(1).extra += ["--etcd-local", "127.0.0.1:2379", "--etcd-local-user", USER]
-        cluster.form().active()
-        own = [(node.root / "server.crt").read_text() for node in cluster.nodes]
-        shared = wait_for(lambda: (pem := quietly(lambda: ssl.get_server_certificate((rig.vip, 8092)))) not in own and pem, 30,
-                          "the cluster's certificate")
-        with Browser(place.path, [key_of(pem) for pem in (shared, *own)]) as browser:
-            run_tests([logs_in_and_shows_all_members, every_view_is_legible_and_shows_markup_as_text, offers_the_join_command,
-                       draws_the_actors_and_explains_a_wait,
-                       edits_keys_without_damage, downloads_files, shows_addresses_priorities_and_log_times,
-                       shows_the_etcd_keyspace_where_it_is_used, an_accepted_switchover_is_not_done,
-                       *[tasks_say_what_will_happen_and_do_it] * SOAK,
-                       shows_the_progress_of_machines, follows_a_log_through_a_failover, shows_machines_as_far_as_permitted,
-                       goes_on_at_the_next_holder, *[ten_pages_cost_little] * TIMED, reads_without_a_quorum,
-                       keeps_the_last_picture_of_a_member_that_went,
-                       foreign_pages_get_nothing, removes_a_member_and_changes_the_password, shows_a_failing_service,
-                       *[changes_the_address_and_ends_the_cluster] * SOAK, no_ui], cluster, browser)
-
-
-if __name__ == "__main__":
-    main()

@@ -1,9 +1,6 @@
-#!/usr/bin/env python3
-"""For each planted fault, the console leads from its first screen to the cause. LIBRARY is sync_delay.so.
+"""For each planted fault, the console leads from its first screen to the cause."""
+import pytest
 
-    planted_waits.py DAEMON CLI LIBRARY [TEST…]
-"""
-import _paths  # noqa: F401
 from etcd_tools import Gateway, by_role, etcd_options, etcd_port  # first: it may restart the test
 
 import contextlib
@@ -12,7 +9,6 @@ import os
 import pathlib
 import re
 import socket
-import sys
 import tempfile
 import threading
 
@@ -21,11 +17,12 @@ from cluster_tools import Cli, post_enroll, quietly, url_of
 from console_terminal import Terminal
 from console_tools import Stream
 from harness import BASIC, PASSWORD, USER, client_context, need_program, wait_for
-from pair_tools import options, run_apart, start_pair
+from pair_tools import options, start_pair
 from steady import STEADY_ACTIVE
 from vip_rig import Rig, VipCluster
 
-DAEMON, CLI, LIBRARY = map(os.path.abspath, sys.argv[1:4])
+pytestmark = [pytest.mark.heavy, pytest.mark.chaos, pytest.mark.time_limit(450)]
+
 OCTETS = {"Content-Type": "application/octet-stream"}
 
 
@@ -33,10 +30,10 @@ def name_of(node):
     return node.extra[node.extra.index("--drp-id") + 1]
 
 
-def with_disk_control(node):
+def with_disk_control(node, sync_delay):
     node.delays = pathlib.Path(f"{node.root}-delays")
     node.delays.mkdir()
-    node.wrapper = ("env", f"LD_PRELOAD={LIBRARY}", f"SYNC_DELAYS={node.delays}", "ASAN_OPTIONS=verify_asan_link_order=0")
+    node.wrapper = ("env", f"LD_PRELOAD={sync_delay}", f"SYNC_DELAYS={node.delays}", "ASAN_OPTIONS=verify_asan_link_order=0")
     return node
 
 
@@ -44,10 +41,10 @@ def delay_syncs(node, ms):
     (node.delays / str(node.root.stat().st_dev)).write_text(str(ms))
 
 
-def formed(place, *extra):
+def formed(place, sync_delay, *extra):
     cluster = Cluster(place, extra=[*STEADY_ACTIVE, *extra])
     for node in cluster.nodes:
-        with_disk_control(node)
+        with_disk_control(node, sync_delay)
     cluster.form().wait_at_rest()
     return cluster, *by_role(cluster)
 
@@ -97,7 +94,7 @@ def console_leads_to(place, node, cause, inside):
     def flat(screen):
         return " ".join(screen.split())
 
-    with Terminal(place.path, [CLI, "console"], RS_ENDPOINT=url_of(node)) as terminal:
+    with Terminal(place.path, [place.holdfast, "console"], RS_ENDPOINT=url_of(node)) as terminal:
         terminal.shows("9 waits")
 
         def appears(pattern):
@@ -122,8 +119,13 @@ def slow_sync(node):
     return rf"log_writer on {name_of(node)}: .{{0,50}}syncing the log"
 
 
-def test_slow_follower_disk(place):
-    _, active, slow, other = formed(place, *etcd_options())
+@pytest.fixture(autouse=True, scope="module")
+def programs():
+    need_program("tmux")
+
+
+def test_slow_follower_disk(place, sync_delay):
+    _, active, slow, other = formed(place, sync_delay, *etcd_options())
     leader, follower = name_of(active), name_of(slow)
     gateway = Gateway(slow.address, etcd_port(slow))
     token = wait_for(lambda: gateway.request("/v3/auth/authenticate", json.dumps({"name": USER, "password": PASSWORD}))[1].get("token"),
@@ -143,8 +145,8 @@ def test_slow_follower_disk(place):
     chain_to(active, f"consensus on {leader}: waits for the acknowledgement", f"consensus on {name_of(other)}: did not report")
 
 
-def test_slow_disks_under_an_upload(place):
-    _, active, *followers = formed(place)
+def test_slow_disks_under_an_upload(place, sync_delay):
+    _, active, *followers = formed(place, sync_delay)
     for node in followers:
         delay_syncs(node, 1500)
     client = active.client()
@@ -153,9 +155,9 @@ def test_slow_disks_under_an_upload(place):
                  f"transfer on (?!{name_of(active)}).*waits for the disk of the file root")
 
 
-def test_slow_disks_of_a_pair(place):
-    active = with_disk_control(place.node("a", extra=options(extra=["--drp-id", "first"])))
-    standby = with_disk_control(place.node("b", extra=options(active, ["--drp-id", "second"])))
+def test_slow_disks_of_a_pair(place, sync_delay):
+    active = with_disk_control(place.node("a", extra=options(extra=["--drp-id", "first"])), sync_delay)
+    standby = with_disk_control(place.node("b", extra=options(active, ["--drp-id", "second"])), sync_delay)
     start_pair(active, standby)
     write = "api on first: PUT kv/", "replay on first: waits for the commit"
     with repeating(putter(active)):
@@ -167,6 +169,7 @@ def test_slow_disks_of_a_pair(place):
         chain_to(standby, *write, "consensus on first: waits for a sync", slow_sync(active))
 
 
+@pytest.mark.root
 def test_hung_address_script(place):
     with Rig() as rig, tempfile.TemporaryDirectory(dir="/run", prefix="holdfast-") as folder:  # the guard refuses /tmp
         script, hang = pathlib.Path(folder) / "address", pathlib.Path(folder) / "hang"
@@ -175,13 +178,13 @@ def test_hung_address_script(place):
         cluster = VipCluster(rig, place, extra=STEADY_ACTIVE)
         active = cluster.form(str(script)).settle()
         hang.touch()
-        with repeating(lambda: Cli(CLI, place.path / "home").run(active, "ha", "transfer"), pause=1):
+        with repeating(lambda: Cli(place.holdfast, place.path / "home").run(active, "ha", "transfer"), pause=1):
             chain_to(active, rf"vip on server-\d: waits for the address script {script} to add {rig.cidr}")
             console_leads_to(place, active, rf"vip on server-\d: .{{0,80}}{script} (to )?add", "not held")
 
 
-def test_stalled_transfer(place):
-    _, active, follower, _ = formed(place)
+def test_stalled_transfer(place, sync_delay):
+    _, active, follower, _ = formed(place, sync_delay)
     stalled = rf"transfer on {name_of(active)}: waits for the client {USER} to send more of \S*large.bin"
     with client_context().wrap_socket(socket.create_connection((active.address, active.api_port))) as upload:
         upload.sendall(f"POST /api/v3/files/large.bin HTTP/1.1\r\nHost: x\r\nAuthorization: {BASIC}\r\n"
@@ -195,8 +198,8 @@ def test_stalled_transfer(place):
         chain_to(follower, f"api on {name_of(active)}: GET files/.* waits for its client")
 
 
-def test_suspended_actor(place):
-    _, active, follower, _ = formed(place)
+def test_suspended_actor(place, sync_delay):
+    _, active, follower, _ = formed(place, sync_delay)
     admin, client = follower.client(), follower.client()
     cause = rf"transfer on {name_of(follower)}: is suspended, with \d+ queued"
     with repeating(lambda: admin.request("POST", "/api/v3/system/actors/transfer/suspend"),
@@ -205,8 +208,8 @@ def test_suspended_actor(place):
         console_leads_to(place, active, cause, "suspended.*Last known state.* names")
 
 
-def test_flooding_user(place):
-    _, active, follower, _ = formed(place)
+def test_flooding_user(place, sync_delay):
+    _, active, follower, _ = formed(place, sync_delay)
     admin = active.client()
     admin.call("POST", "users", {"Name": "importer", "Roles": ["superuser"]})
     login = "Bearer " + admin.call("GET", "users/importer/token")["Token"]
@@ -214,7 +217,7 @@ def test_flooding_user(place):
     floods = [lambda one=one: one.request("GET", "/api/v3/profiles/global") for one in clients]
     with repeating(*floods, pause=0), repeating(putter(active), pause=0.2):
         console_leads_to(place, follower, rf"api on {name_of(active)}: importer sends \d+ requests/s", "UNDER WAY importer")
-        with Terminal(place.path, [CLI, "console", "actors"], RS_ENDPOINT=url_of(active)) as terminal:
+        with Terminal(place.path, [place.holdfast, "console", "actors"], RS_ENDPOINT=url_of(active)) as terminal:
             terminal.shows(lambda screen: re.search(r"^>server-1 +api ", screen, re.M) and "3/3 up" in screen)
             terminal.press(*["m"] * int(name_of(active)[-1]), "t")
             terminal.shows("from importer")
@@ -225,10 +228,10 @@ def test_flooding_user(place):
         chain_to(active, rf"api on {name_of(follower)}: 127\.\S+ sends \d+ requests/s")
 
 
-def test_waiting_cluster_command(place):
-    cluster, active, follower, _ = formed(place)
-    cli = Cli(CLI, place.path / "home")
-    candidate = with_disk_control(cluster.add_node())
+def test_waiting_cluster_command(place, sync_delay):
+    cluster, active, follower, _ = formed(place, sync_delay)
+    cli = Cli(place.holdfast, place.path / "home")
+    candidate = with_disk_control(cluster.add_node(), sync_delay)
     serve(candidate.start())
     body = cluster.join_body(candidate, active)
     delay_syncs(candidate, 600_000)  # its admission keeps the turn
@@ -237,9 +240,3 @@ def test_waiting_cluster_command(place):
         chain_to(active, f"api on {name_of(follower)}: ", f"cluster on {name_of(follower)}: .*relayed command",
                  f"api on {name_of(active)}: ", f"cluster on {name_of(active)}: .*waits for its turn", cause)
         console_leads_to(place, active, cause, "queued command")
-
-
-if __name__ == "__main__":
-    need_program("tmux")
-    run_apart([test_slow_follower_disk, test_slow_disks_of_a_pair, test_stalled_transfer, test_suspended_actor, test_flooding_user,
-               test_slow_disks_under_an_upload, test_waiting_cluster_command, test_hung_address_script], DAEMON, chosen=sys.argv[4:])

@@ -1,16 +1,13 @@
-"""The API, etcd and boot ports in metrics and traces.
-
-    port_metrics.py DAEMON CLI
-"""
+"""The API, etcd and boot ports in metrics and traces."""
 import subprocess
-import sys
 
-import _paths  # noqa: F401
+import pytest
+
 from boot_tools import BootClient, boot_port, port_option
-from cluster_tools import expect, run_tests
+from cluster_tools import expect
 from console_tools import Stream
 from etcd_tools import Gateway, Grpc, by_role, encoded, etcd_cluster, etcd_port, refusal
-from harness import PASSWORD, USER, Workplace, wait_for
+from harness import PASSWORD, USER, wait_for
 from input_tools import RAW, contains, equal
 from pair_tools import metric
 
@@ -21,7 +18,12 @@ def on_each(nodes, name, **labels):
     return [metric(node, name, **labels) for node in nodes]
 
 
-def etcd_calls_count_once(nodes):
+@pytest.fixture(scope="module")
+def nodes(module_place):
+    return by_role(etcd_cluster(module_place, *port_option()))
+
+
+def test_etcd_calls_count_once(nodes):
     for node in nodes[:2]:
         etcd = Grpc.of(node)
         watch = etcd.watch(key=b"grpc")
@@ -38,7 +40,7 @@ def etcd_calls_count_once(nodes):
     equal(on_each(nodes, "holdfast_request_seconds_count", kind="write"), [0, 0, 0])
 
 
-def api_requests_count_once(nodes):
+def test_api_requests_count_once(nodes):
     before = on_each(nodes, ERRORS, port="api", fault="client")
     for node in nodes[:2]:
         api = node.client()
@@ -47,7 +49,7 @@ def api_requests_count_once(nodes):
     equal(on_each(nodes, ERRORS, port="api", fault="client"), [before[0] + 2, before[1] + 2, before[2]])
 
 
-def boot_latency_ends_before_the_download(nodes):
+def test_boot_latency_ends_before_the_download(nodes):
     node, size = nodes[0], 16 << 20
     node.client().call("POST", "files/large", bytes(size), RAW)
     equal(BootClient(node.address, boot_port(node)).request("GET", "/missing")[0], 404)
@@ -59,20 +61,21 @@ def boot_latency_ends_before_the_download(nodes):
     equal(metric(node, ERRORS, port="boot", fault="client"), 1)
 
 
-def traces(nodes):
+@pytest.mark.after("test_etcd_calls_count_once", "test_boot_latency_ends_before_the_download")
+def test_traces(nodes, holdfast):
     with Stream(nodes[2]) as stream:
         stream.do(Do="trace", Slow=True)
         (write,) = stream.of_kind("write", Method="etcd Put", Path="grpc", Principal=USER, Forwarded=True)
         expect(stream.of_kind("request", Method="etcd Range") and stream.of_kind("request", Path="/files/large"), f"{stream.lines}")
         steps = {line.get("Step") for line in stream.do(Do="trace", Write=write["Index"])}
         equal({"request read", "sent on", "received", "planned", "synced", "applied", "answered"} - steps, set())
-    text = subprocess.check_output([sys.argv[2], "-E", f"https://{nodes[0].address}:{nodes[0].api_port}", "-U", USER, "-P", PASSWORD,
+    text = subprocess.check_output([holdfast, "-E", f"https://{nodes[0].address}:{nodes[0].api_port}", "-U", USER, "-P", PASSWORD,
                                     "trace", "slow"], text=True, env={"HOME": str(nodes[0].root.parent)})
     contains(text, "etcd Put json")
     contains(text, "boot /files/large")
 
 
-def suspended_actors_cause_server_errors(nodes):
+def test_suspended_actors_cause_server_errors(nodes):
     node = nodes[2]
     api = node.client()
     for port, request in (("etcd", lambda: Gateway(node.address, etcd_port(node), token="any").request("kv/range")),
@@ -84,9 +87,3 @@ def suspended_actors_cause_server_errors(nodes):
         equal(request()[0], 503)
         api.call("POST", f"system/actors/{port}/resume")
         equal(wait_for(lambda port=port: metric(node, ERRORS, port=port, fault="server"), 10, "the error"), before + 1)
-
-
-if __name__ == "__main__":
-    with Workplace(sys.argv[1]) as place:
-        run_tests([etcd_calls_count_once, api_requests_count_once, boot_latency_ends_before_the_download, traces,
-                   suspended_actors_cause_server_errors], by_role(etcd_cluster(place, *port_option())))

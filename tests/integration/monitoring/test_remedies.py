@@ -2,14 +2,11 @@
 the command from the text of the remedy, fills in its placeholders and runs it. A command in the sources of the findings that no case
 has run fails the test.
 
-usage: remedies.py HOLDFASTD HOLDFAST CLOCK_SHIFT_LIBRARY [TEST…]
-
 The environment's HOLDFAST_LAST_RELEASE may name the daemon of the last release; else the soak builds it once, and the gate
 leaves that case out.
 
 Requirements: C-23.
 """
-import concurrent.futures
 import contextlib
 import json
 import os
@@ -17,25 +14,26 @@ import pathlib
 import re
 import shutil
 import subprocess
-import sys
 import threading
-import traceback
 
-import _paths  # noqa: F401
+import pytest
+
 from cluster_harness import Cluster, serve
-from cluster_tools import Cli, expect, quietly, run_tests, url_of, wait_member
+from cluster_tools import Cli, expect, quietly, url_of, wait_member
 from console_stream_tools import basic, roles
 from console_tools import Stream, fail_for_good
-from harness import PASSWORD, USER, Workplace, need_program, wait_for
+from harness import PASSWORD, USER, Workplace, need_program, skip_part, wait_for
 from mixed_versions import last_release
 from pair_tools import pair, wait_whole
 from peer_links import openssl
 from removed_member import Attacker
 from standby_fork_tools import fork
 from steady import STEADY_ACTIVE
-from timing import DEADLINE, SOAK, sized
+from timing import DEADLINE, SOAK
 from trust_tools import Clock, numbers_of, serves_all, wait_signs
 from upgrade_tools import Services
+
+pytestmark = [pytest.mark.heavy, pytest.mark.time_limit(450)]
 
 SOURCES = sorted((pathlib.Path(__file__).resolve().parents[3] / "subprojects/findings/src").glob("findings*.cpp"))
 COMMAND = re.compile(r"\b(?:holdfast|rm)(?: [^\s,;()`\"]+)+")  # a remedy ends it with one of these signs, or ends there itself
@@ -45,6 +43,7 @@ LOOKS = ("holdfast actors", "holdfast console actors", "holdfast files status", 
 OCTETS = {"Content-Type": "application/octet-stream"}
 LIMIT = 90  # seconds, on a busy machine
 ran = []  # commands as they were printed
+begun = set()  # cases
 
 
 def commands_in_sources():
@@ -88,9 +87,9 @@ def keyboard(line):
 class Operator:
     """Reads findings and follows their remedies, in a shell on the host of a node."""
 
-    def __init__(self, place):
-        self.cli, self.password = Cli(HOLDFAST, place.path / "home"), PASSWORD
-        (self.cli.home / "holdfast").symlink_to(HOLDFAST)
+    def __init__(self, place, clock_shift):
+        self.cli, self.password, self.clock_shift = Cli(place.holdfast, place.path / "home"), PASSWORD, clock_shift
+        (self.cli.home / "holdfast").symlink_to(place.holdfast)
 
     def shell(self, node, line, typed=""):
         variables = {"HOME": str(self.cli.home), "PATH": f"{self.cli.home}:{os.environ['PATH']}", "RS_ENDPOINT": url_of(node),
@@ -137,6 +136,13 @@ def formed(place):
     for node in cluster.nodes:
         wait_member(cluster, node)
     return cluster
+
+
+@pytest.fixture
+def operator(request, place, clock_shift):
+    need_program("openssl")
+    begun.add(request.function)
+    return Operator(place, clock_shift)
 
 
 def test_members_lost(place, operator):
@@ -279,12 +285,19 @@ def test_job_logs(place, operator):
     operator.sees_end(node, "job-logs-full")
 
 
+def old_daemon(place):
+    try:
+        return os.environ.get("HOLDFAST_LAST_RELEASE") or (SOAK and last_release(place.daemon, "0.3.0"))
+    except pytest.skip.Exception as reason:
+        return skip_part(reason.msg)
+
+
 def test_upgrade_forgotten(place, operator):
-    if not LAST_RELEASE:
+    if not (old := old_daemon(place)):
         return ran.append("holdfast system ha upgrade --finish")
     cluster = Cluster(place, count=1)
-    node, clock = cluster.nodes[0], Clock(CLOCK_SHIFT, place.path)
-    node.daemon = LAST_RELEASE
+    node, clock = cluster.nodes[0], Clock(operator.clock_shift, place.path)
+    node.daemon = old
     cluster.form()
     node.daemon, node.wrapper = place.daemon, clock.wrapper
     restart(node, lambda: None)
@@ -343,7 +356,7 @@ def test_services(place, operator):
     file = pathlib.Path(f"{active.root}-system/etc/holdfast/services/app.yaml")
     file.parent.mkdir(parents=True)
     file.write_text("{where: active, ttl: 1m, run: [/bin/sleep, 100]}")
-    place.node("runner").process = subprocess.Popen([HOLDFAST, "-E", url_of(active), "run", "app"],
+    place.node("runner").process = subprocess.Popen([place.holdfast, "-E", url_of(active), "run", "app"],
                                                     env={"RS_BASE_ROOT": active.root, "RS_SERVICES_ROOT": f"{active.root}-system"})
     expect(operator.run(other, *operator.sees(active, "service-down", name_of(active)), NAME="app") == "somebody", "the holder")
     wait_for(lambda: len(operator.doctor(other, "service-missing") or []) == 2, 10, "doctor to name both other members")
@@ -355,7 +368,7 @@ def test_services(place, operator):
 
 
 def test_backups(place, operator):
-    clock = Clock(CLOCK_SHIFT, place.path)
+    clock = Clock(operator.clock_shift, place.path)
     node = place.node().start(wrapper=clock.wrapper)
     for words in ("--if-named", "--max-age 1h --name nightly"):
         done = operator.shell(node, f"holdfast backup run {place.path}/backup --once {words} --hooks {place.path}/none")
@@ -374,30 +387,11 @@ def test_space(place, operator):
     operator.sees_end(node, "space-low")
 
 
-def run_alone(test):
-    """False: it failed. The others go on."""
-    try:
-        with Workplace(DAEMON) as place:
-            run_tests([test], place, Operator(place))
-        return True
-    except Exception:
-        print(f"{test.__name__} failed: {traceback.format_exc()}", file=sys.stderr, flush=True)
-        return False
-
-
-if __name__ == "__main__":
-    need_program("openssl")
-    DAEMON, HOLDFAST, CLOCK_SHIFT = map(os.path.abspath, sys.argv[1:4])
-    try:
-        LAST_RELEASE = os.environ.get("HOLDFAST_LAST_RELEASE") or (SOAK and last_release(DAEMON, "0.3.0"))
-    except SystemExit:  # it has said why this part is skipped
-        LAST_RELEASE = None
-    chosen = sys.argv[4:]
-    tests = [test for test in (test_members_lost, test_removed, test_key_and_files, test_one_node, test_job_logs, test_upgrade_forgotten,
-                               test_upgrade_waits, test_pair, test_services, test_backups, test_space)
-             if not chosen or test.__name__ in chosen]
-    with concurrent.futures.ThreadPoolExecutor(sized(3, len(tests))) as pool:  # they mostly wait
-        failed = [test.__name__ for test, passed in zip(tests, pool.map(run_alone, tests)) if not passed]
-    expect(not failed, f"failed: {failed}")
+def test_every_command_was_run(holdfastd, holdfast, clock_shift):
+    """First runs the cases that were not selected."""
+    cases = [case for name, case in globals().items() if name.startswith("test_") and case is not test_every_command_was_run]
+    for case in (case for case in cases if case not in begun):
+        with Workplace(holdfastd, holdfast) as place:
+            case(place, Operator(place, clock_shift))
     untried = [command for command in commands_in_sources() if not any(one.startswith(command) for one in ran)]
-    expect(chosen or not untried, f"no case runs these commands of remedies: {untried}")
+    expect(not untried, f"no case runs these commands of remedies: {untried}")

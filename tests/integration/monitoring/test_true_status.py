@@ -1,20 +1,20 @@
 """`status` and `ha doctor` stay true while an actor is down. Suspension is the fault, because no supervisor repairs it.
 
-usage: true_status.py HOLDFASTD HOLDFAST [TEST...]
-
 Requirements: C-23.
 """
 import contextlib
 import itertools
 import json
-import sys
 
-import _paths  # noqa: F401
+import pytest
+
 from cluster_harness import STEADY, Cluster
-from cluster_tools import Cli, expect, own_id, quietly, run_tests
+from cluster_tools import Cli, expect, own_id, quietly
 from console_tools import OF_THE_HOST
-from harness import Workplace, wait_for
+from harness import wait_for
 from timing import DEADLINE
+
+pytestmark = pytest.mark.heavy
 
 numbers = itertools.count()
 
@@ -73,6 +73,16 @@ def passives(cluster):
     return [node for node in cluster.nodes if node is not active]
 
 
+@pytest.fixture(scope="module")
+def cluster(module_place):
+    return Cluster(module_place, extra=STEADY).form()
+
+
+@pytest.fixture(scope="module")
+def cli(module_place, holdfast):
+    return Cli(holdfast, module_place.path / "home")
+
+
 def test_health_down_everywhere(cluster, cli):
     with suspended("health", cluster.nodes):
         wait_status(cli, passives(cluster)[0], 1, "3/3 up", "failure tolerance 1", "actor health is suspended")
@@ -80,19 +90,6 @@ def test_health_down_everywhere(cluster, cli):
         found = doctor(cli, cluster.active())
         found.pop(("shared-fault", ""), None)  # once the supervisors call it stuck
         expect(set(found) == {("actor-suspended", own_id(node)) for node in cluster.nodes}, found)
-
-
-def test_api_down(cluster, cli):
-    wait_well(cluster)
-    active, (down, _) = cluster.active(), passives(cluster)
-    lost = own_id(down)
-    with suspended("api", [down]):
-        wait_status(cli, active, 1, "3/3 up", "cannot serve requests, serve files or administer the cluster; faulty: api")
-        wait_for(lambda: set(doctor(cli, active)) == {("duties-lost", lost)}, DEADLINE, "doctor to name the lost duties")
-        expect(writes(active), "a write failed")
-    with suspended("api", cluster.nodes):
-        wait_status(cli, active, 2, "api", "is suspended")
-        expect(not writes(active), "a write succeeded")
 
 
 def test_consensus_down_on_the_member_that_is_asked(cluster, cli):
@@ -111,6 +108,19 @@ def test_no_majority_of_log_writers(cluster, cli):
         wait_status(cli, active, 2, "WRITES UNAVAILABLE", "faulty: log_writer")
 
 
+def test_api_down(cluster, cli):
+    wait_well(cluster)
+    active, (down, _) = cluster.active(), passives(cluster)
+    lost = own_id(down)
+    with suspended("api", [down]):
+        wait_status(cli, active, 1, "3/3 up", "cannot serve requests, serve files or administer the cluster; faulty: api")
+        wait_for(lambda: set(doctor(cli, active)) == {("duties-lost", lost)}, DEADLINE, "doctor to name the lost duties")
+        expect(writes(active), "a write failed")
+    with suspended("api", cluster.nodes):
+        wait_status(cli, active, 2, "api", "is suspended")
+        expect(not writes(active), "a write succeeded")
+
+
 def test_cluster_down_everywhere(cluster, cli):
     wait_well(cluster)
     active, others = cluster.active(), passives(cluster)
@@ -125,10 +135,3 @@ def test_cluster_down_everywhere(cluster, cli):
         found = doctor(cli, others[0])
         expect({rule for rule, _ in found} == {"actor-suspended", "shared-fault"}, found)
         expect(active.client().call("GET", "system/vip")["ConsensusID"] == own_id(active), "system/vip")
-
-
-if __name__ == "__main__":
-    with Workplace(sys.argv[1]) as place:
-        run_tests((test_health_down_everywhere, test_consensus_down_on_the_member_that_is_asked, test_no_majority_of_log_writers,
-                   test_api_down, test_cluster_down_everywhere), Cluster(place, extra=STEADY).form(),
-                  Cli(sys.argv[2], place.path / "home"), chosen=sys.argv[3:])

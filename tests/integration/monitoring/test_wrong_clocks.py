@@ -1,19 +1,17 @@
-"""A member with a wrong clock avoids the active role, and `status` and `doctor` name it from wherever they are asked.
-
-usage: wrong_clocks.py HOLDFASTD HOLDFAST CLOCK_SHIFT.SO [TEST...]
-"""
+"""A member with a wrong clock avoids the active role, and `status` and `doctor` name it from wherever they are asked."""
 import json
-import os
 import re
 import shutil
-import sys
 
-import _paths  # noqa: F401
+import pytest
+
 from cluster_harness import STEADY, Cluster
-from cluster_tools import Cli, expect, own_id, run_tests, select_tests
-from harness import USER, Workplace, wait_for
+from cluster_tools import expect, own_id
+from harness import USER, wait_for
 from pair_tools import options, start_pair
 from trust_tools import own_clocks
+
+pytestmark = pytest.mark.heavy
 
 HOURS = 1 / 24  # days
 UNTRUE = {"member-away", "no-quorum", "no-active", "duties-lost", "error-persists"}
@@ -41,9 +39,9 @@ def reports(cli, asked, *flags):
     return {one["ConsensusID"] for one in found if one["Rule"] == "clock-skew"}
 
 
-def three_members(place, cli, library):
+def test_three_members(place, cli, clock_shift):
     cluster = Cluster(place, extra=STEADY)
-    clocks = own_clocks(library, place.path, cluster.nodes)
+    clocks = own_clocks(clock_shift, place.path, cluster.nodes)
     cluster.form()
     token = token_of(cluster.active())
     for hours in (3, -3):
@@ -60,10 +58,10 @@ def three_members(place, cli, library):
         expect(probe(wrong, "ready") == 200, "the fault outlasts its cause")
 
 
-def nobody_to_take_over(place, cli, library):
+def test_nobody_to_take_over(place, cli, clock_shift):
     """Two members cannot tell who is wrong. A second observer decides that, but cannot become active either."""
     cluster = Cluster(place, extra=STEADY)
-    clocks = own_clocks(library, place.path, cluster.nodes)
+    clocks = own_clocks(clock_shift, place.path, cluster.nodes)
     first, *observers = cluster.nodes
     cluster.start()
     cluster.found(first)
@@ -79,10 +77,10 @@ def nobody_to_take_over(place, cli, library):
         expect(probe(first, "active") == probe(first, "ready") == 200, "nobody serves")
 
 
-def in_a_pair(place, cli, library):
+def test_in_a_pair(place, cli, clock_shift):
     active = place.node("active", extra=options())
     standby = place.node("standby", extra=options(active))
-    clocks = own_clocks(library, place.path, (active, standby))
+    clocks = own_clocks(clock_shift, place.path, (active, standby))
     start_pair(active, standby)
     token = token_of(active)
     for wrong, right in ((active, standby), (standby, active)):
@@ -91,14 +89,3 @@ def in_a_pair(place, cli, library):
             expect(own_id(wrong) in reports(cli, right, *flags), "the wrong clock is not named")
         clocks[wrong].go_wrong(0)
     wait_for(lambda: "[clock-skew]" not in cli.run(active, "status")[1], 20, "the finding to end", step=0.5)
-
-
-def main():
-    daemon, holdfast, library = map(os.path.abspath, sys.argv[1:4])
-    for test in select_tests([three_members, nobody_to_take_over, in_a_pair], sys.argv[4:]):
-        with Workplace(daemon) as place:
-            run_tests([test], place, Cli(holdfast, place.path / "home"), library)
-
-
-if __name__ == "__main__":
-    main()

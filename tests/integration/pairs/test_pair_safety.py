@@ -1,22 +1,22 @@
 """A pair keeps its keys, its diverged writes and a single active node, whatever was edited, cloned or misconfigured.
 
-    pair_safety.py DAEMON HOLDFAST [TEST...]
-
 Covers C-03, SYN-11, STA-07, HST-10 and TRB-06.
 """
 import json
 import shutil
-import sys
 
-import _paths  # noqa: F401
+import pytest
+
 from catch_up_tools import generation
 from cluster_harness import Cluster
 from cluster_tools import expect, own_id, peer_ids, peers, quietly, url_of, wait_member
 from harness import PASSWORD, USER, wait_for
-from pair_tools import (LIMIT, TOKEN, become, by_commands, has, names_on, options, pair, run_apart, shown, switch, wait_role, wait_whole,
+from pair_tools import (LIMIT, TOKEN, become, by_commands, has, names_on, options, pair, shown, switch, wait_role, wait_whole,
                         written)
 from recovery_tools import Operator, content, create_profiles, download, has_secret, is_active, upload, wait_active
 from steady import STEADY_ACTIVE
+
+pytestmark = pytest.mark.heavy
 
 
 def test_state_edits(place, holdfast):
@@ -53,7 +53,7 @@ def founder_options(first, token=TOKEN):
     return [token if word == TOKEN else word for word in options(first) if word != "--ha-passive"]
 
 
-def test_chapter_setup(place, _):
+def test_chapter_setup(place):
     """Section 12.9: both nodes run standalone first, and both get RS_HA_PASSIVE=false and the first one's API token."""
     first, second = place.node("first").start(), place.node("second").start()
     token = first.client().call("GET", f"users/{USER}/token?ttl=3y")["Token"]
@@ -68,8 +68,8 @@ def test_chapter_setup(place, _):
     expect([path.read_bytes() for path in second.root.glob("backup/*/tree/files/own")] == [content(1)], "its own file was not kept")
 
 
-def test_second_founder(place, _):
-    first, second = pair(place)
+def test_second_founder(place, pair):
+    first, second = pair
     expect(written(first, "kept"), "a write")
     fresh = place.node("fresh", extra=founder_options(first)).start(wait=False)
     wait_whole(first, fresh)
@@ -99,7 +99,7 @@ def test_second_founder(place, _):
     expect(has(wait_active(second), "kept"), "the node with the data stopped")
 
 
-def test_clones(place, _):
+def test_clones(place):
     first = place.node("first").start()
     expect(written(first, "kept"), "a write")
     first.terminate()
@@ -195,9 +195,9 @@ def test_diverged_uploads(place, holdfast):
     expect(has_secret(second, "compacted"), f"a diverged secure param is lost: {results}")
 
 
-def test_rolled_back_active(place, holdfast):
+def test_rolled_back_active(place, holdfast, pair):
     """The active node restarts from an old disk image and writes past the end of its stopped standby's log."""
-    first, second = pair(place)
+    first, second = pair
     first.terminate()
     image = shutil.copytree(first.root, place.path / "image")
     wait_whole(wait_active(first.start(wait=False)), second)
@@ -233,8 +233,3 @@ def test_dissolve(place, holdfast):
     operator.backup(second)
     with operator.restored() as node:
         expect(names <= names_on(node), "the folder did not continue")
-
-
-if __name__ == "__main__":
-    run_apart((test_state_edits, test_chapter_setup, test_second_founder, test_clones, test_clone_enrolls, test_status_and_stale_promotion,
-               test_diverged_uploads, test_rolled_back_active, test_dissolve), *sys.argv[1:3], chosen=sys.argv[3:])

@@ -1,17 +1,15 @@
-#!/usr/bin/env python3
-"""What `status` and `files wait --all` conclude in a pair when they cannot ask the other node.
-
-    pair_status.py DAEMON CLI [TEST...]
-"""
+"""What `status` and `files wait --all` conclude in a pair when they cannot ask the other node."""
 import asyncio
-import sys
 
-import _paths  # noqa: F401
+import pytest
+
 from cluster_tools import Cli, expect
 from harness import wait_for
 from pair_links import FRONT, PIECE, Eavesdropper, Link, LinkedPair
-from pair_tools import by_commands, options, run_apart, wait_whole
+from pair_tools import by_commands, options, wait_whole
 from timing import DEADLINE
+
+pytestmark = pytest.mark.heavy
 
 CLUSTER_NAME = b"cluster.holdfast.internal"  # the TLS server name of connections between nodes that verify each other
 
@@ -48,8 +46,8 @@ class OlderNode(Link):
         self.connections.remove(asyncio.current_task())
 
 
-def older_peer(place, binary):
-    cli = Cli(binary, place.path / "home")
+def test_older_peer(place, holdfast):
+    cli = Cli(holdfast, place.path / "home")
     old = place.node("old", extra=options(extra=["--static-ip", FRONT, "--listen", "127.0.0.1"])).start()
     link = OlderNode(old, place.path)
     new = place.node("new", extra=options(link)).start(wait=False)
@@ -80,10 +78,10 @@ def older_peer(place, binary):
     shows("1/2 up", "unreachable", unavailable=True)
 
 
-def files_wait(place, binary):
+def test_files_wait(place, holdfast):
     def wait(node, limit):
         return cli.run(node, "files", "wait", "--all", limit)
-    cli, nodes = Cli(binary, place.path / "home"), LinkedPair(place)
+    cli, nodes = Cli(holdfast, place.path / "home"), LinkedPair(place)
     active, standby = nodes.first.start(), nodes.second
     code, _, error = wait(active, "1ms")
     expect(code == 1 and "has not heard of the other node" in error, f"before the standby's first contact: {code} {error}")
@@ -99,7 +97,3 @@ def files_wait(place, binary):
     active.kill()
     code, _, error = wait(standby, "1ms")
     expect(code == 1 and "no status from member" in error, f"the active node is down: {code} {error}")
-
-
-if __name__ == "__main__":
-    run_apart([older_peer, files_wait], sys.argv[1], sys.argv[2], chosen=sys.argv[3:])

@@ -1,20 +1,15 @@
-#!/usr/bin/env python3
 """A backup that runs beside the daemon, goes on where it stopped, restores to any moment, and gives no secret away.
-
-    standby_backup.py DAEMON HOLDFAST [TEST…]
 
 Covers B-11 and C-27.
 """
 import hashlib
 import random
-import sys
 
-import _paths  # noqa: F401
 from catch_up_tools import generation
 from cluster_harness import Cluster
 from cluster_tools import expect, own_id, peer_ids, peers, quietly
 from harness import USER, wait_for
-from pair_tools import LIMIT, TOKEN, has, names_on, options, run_apart, shown, wait_whole, written
+from pair_tools import LIMIT, TOKEN, has, names_on, options, shown, wait_whole, written
 from secret_search import SIGNING
 from secret_search import holds
 from standby_backup_tools import FILE, Backup, backup_token, expect_restored, restore_moments
@@ -178,7 +173,3 @@ def test_of_a_cluster(place, holdfast):
     backup.verify()
     expect_stranger(cluster, backup)
     expect_no_secrets(backup, cluster.nodes, dict.fromkeys(signing, "a signing secret"))
-
-
-if __name__ == "__main__":
-    run_apart((test_moments, test_gap_and_age, test_of_a_pair, test_of_a_cluster), *sys.argv[1:3], chosen=sys.argv[3:])

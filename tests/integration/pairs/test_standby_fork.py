@@ -1,21 +1,19 @@
-#!/usr/bin/env python3
-"""Two nodes served, or were promoted: one line goes on, the other one is kept in a file (SYN-11, C-11).
-
-    standby_fork.py DAEMON HOLDFAST [TEST…]
-"""
+"""Two nodes served, or were promoted: one line goes on, the other one is kept in a file (SYN-11, C-11)."""
 import base64
 import json
 import re
-import sys
 
-import _paths  # noqa: F401
+import pytest
+
 from cluster_tools import Cli, expect
 from costly import basic
 from harness import wait_for
 from pair_links import LinkedPair
-from pair_tools import (LIMIT, Events, become, findings, metric, pair, run_apart, wait_equal_logs, wait_whole)
+from pair_tools import LIMIT, Events, become, findings, metric, pair, wait_equal_logs, wait_whole
 from standby_fork_tools import cut_and_heal, files_aside, fork, keys_aside
 from timing import figure, sized
+
+pytestmark = pytest.mark.heavy
 
 STEPS = ("diverged", "diverged_file", "cut", "following")
 LONGEST_TWO = 5  # seconds from the end of a cut until the older active is off, on a busy machine. The soak allows 2.
@@ -125,7 +123,7 @@ def test_diverged_passwords_and_packs(place, holdfast):
     second.client().call("POST", "contents", pack)
 
 
-def test_password_of_the_older_line(place, _):
+def test_password_of_the_older_line(place):
     """C-11: an account that only the overtaken active knew opens nothing there once its log is cut, though it was in use."""
     def status():
         return first.client(authorization=basic("passer", "a word of the older line")).request(
@@ -143,7 +141,7 @@ def test_password_of_the_older_line(place, _):
     expect(status() == 403, "a password that is in no log any more is taken")
 
 
-def test_crash_points(place, _):
+def test_crash_points(place):
     """SYN-11: killed after any durable step, the node ends as a passive of the newer active, and its own writes are kept."""
     first, second = pair(place, extra=["--ha-sync-wait", "1s"])
     for step in STEPS:
@@ -159,8 +157,3 @@ def test_crash_points(place, _):
         expect(note_of(first, f"lost-{step}") is None, f"killed after {step}: an entry of the older line is left")
         expect(f"lost-{step}" in keys_aside(first), f"killed after {step}: its own write is in no file")
         first, second = second, first  # the next fork goes the other way
-
-
-if __name__ == "__main__":
-    run_apart((test_overtaken_active, test_diverged_keys, test_diverged_passwords_and_packs, test_password_of_the_older_line,
-               test_crash_points), *sys.argv[1:3], chosen=sys.argv[3:])

@@ -1,25 +1,23 @@
-#!/usr/bin/env python3
-"""Ways in which a pair could lose what it acknowledged, or keep two active nodes, and does not.
-
-    standby_losses.py DAEMON HOLDFAST [TEST…]
-"""
+"""Ways in which a pair could lose what it acknowledged, or keep two active nodes, and does not."""
 import concurrent.futures
 import random
 import shutil
 import signal
-import sys
 import threading
 import uuid
 
-import _paths  # noqa: F401
+import pytest
+
 from cluster_tools import Cli, expect, own_id, quietly
 from harness import free_port, wait_for
 from pair_links import LinkedPair
-from pair_tools import (LIMIT, become, follows, has, options, pair, run_apart, shown, switch, synced, wait_role, wait_whole, write,
+from pair_tools import (LIMIT, become, follows, has, options, pair, shown, switch, synced, wait_role, wait_whole, write,
                         written)
 from standby_backup_tools import Backup, backup_token
 from steady import freeze
 from timing import DEADLINE, SOAK, sized
+
+pytestmark = pytest.mark.heavy
 
 CONTENT = random.Random(5).randbytes(1 << 20)
 SLOW = 50_000  # bytes a second: the log gets through, and a large file does not
@@ -39,7 +37,7 @@ def in_log(node, text):
     return quietly(lambda: any(text.encode() in path.read_bytes() for path in node.wal.glob("log.*")))
 
 
-def test_empty_disk(place, _):
+def test_empty_disk(place):
     """SYN-05: an active node that begins anew on an empty disk does not take its standby's data, the only copy."""
     def start_empty():
         active.kill()
@@ -62,7 +60,7 @@ def test_empty_disk(place, _):
     expect(has(standby, "kept"), "the standby has its data")
 
 
-def test_content_of_a_silent_standby(place, _):
+def test_content_of_a_silent_standby(place):
     """SYN-16: an upload that the standby missed says so, though the standby acknowledges its name. No switch loses it."""
     active, standby = pair(place, extra=["--ha-sync-wait", "1s"])
     freeze(standby)
@@ -79,7 +77,7 @@ def test_content_of_a_silent_standby(place, _):
     expect(serves_content(standby, "missed"), "the promoted node has the file")
 
 
-def test_content_on_its_way(place, _):
+def test_content_on_its_way(place):
     """SYN-05: a standby that has the whole log and lacks a file is not in sync, and is not promoted."""
     linked = LinkedPair(place, rate=SLOW)
     linked.first.start()
@@ -95,9 +93,10 @@ def test_content_on_its_way(place, _):
     expect(status == 409, f"a promotion without the file: {status} {answer}")
 
 
-def test_store_behind(place, _):
+@pytest.mark.only_if(SOAK)
+def test_store_behind(pair):
     """SYN-05: a standby whose store lags takes no more than it can hold, and is promoted only when it has applied its log."""
-    active, other = pair(place)
+    active, other = pair
     control, writer = other.client(), active.client()
     control.call("POST", "system/actors/replay/suspend")
     writer.call("POST", "profiles", {"Name": "large"})
@@ -113,9 +112,9 @@ def test_store_behind(place, _):
     expect(has(other, "large"), "what it had received is lost")
 
 
-def test_moved_standby(place, _):
+def test_moved_standby(pair):
     """C-11: the old active asks for its standby at an address where that is no more. It is told of the promotion."""
-    active, standby = pair(place)
+    active, standby = pair
     standby.terminate()
     standby.api_port = free_port()
     standby.start(wait=False)
@@ -126,9 +125,9 @@ def test_moved_standby(place, _):
     wait_for(lambda: follows(active, standby), LIMIT, "the old active to follow")
 
 
-def test_yielded_on_another_line(place, _):
+def test_yielded_on_another_line(pair):
     """C-11: a node that yielded with a long log of its own does not take that for the log of a later active node."""
-    first, second = pair(place)
+    first, second = pair
     second.terminate()
     client = first.client()
     for number in range(30):
@@ -145,7 +144,7 @@ def test_yielded_on_another_line(place, _):
     expect(has(first, "later") and not has(first, "alone0"), "it goes on with the log of the later epoch")
 
 
-def test_strict_yield(place, _):
+def test_strict_yield(place):
     """D-13: a write that waits for a dead standby is not acknowledged because its node gives the role up."""
     active, standby = pair(place, extra=["--ha-sync", "strict", "--ha-sync-wait", "60s"])
     standby.kill()
@@ -156,7 +155,7 @@ def test_strict_yield(place, _):
         expect(answer.result()[0] == 504, f"its outcome is not known: {answer.result()}")
 
 
-def test_flood_of_greetings(place, _):
+def test_flood_of_greetings(place):
     """CFG-11: strangers who begin contacts without end keep no standby out."""
     active, over = place.node("active", extra=options()).start(), threading.Event()
 
@@ -175,9 +174,9 @@ def test_flood_of_greetings(place, _):
             one.result()
 
 
-def test_last_second_of_a_backup(place, holdfast):
+def test_last_second_of_a_backup(place, holdfast, pair):
     """B-11: what came just before the server died is restored; a folder whose log is cut short is refused."""
-    active, _ = pair(place)
+    active, _ = pair
     backup = Backup(place, holdfast, active)
     with backup.running(backup_token(place, active)[1], [active]) as said:
         wait_for(lambda: "is here" in said(), LIMIT, "the backup to reach the end")
@@ -191,9 +190,3 @@ def test_last_second_of_a_backup(place, holdfast):
     code, _, error = Cli(holdfast, place.path / "home").run(active, "restore", str(backup.folder), "--to", str(last), "--base-root",
                                                             str(place.path / "cut"))
     expect(code == 1 and "is incomplete" in error, f"a restore from a log without its end: {code} {error}")
-
-
-if __name__ == "__main__":
-    run_apart((test_empty_disk, test_content_of_a_silent_standby, test_content_on_its_way, *[test_store_behind] * SOAK, test_moved_standby,
-               test_yielded_on_another_line, test_strict_yield, test_flood_of_greetings, test_last_second_of_a_backup),
-              *sys.argv[1:3], chosen=sys.argv[3:])

@@ -1,19 +1,14 @@
-#!/usr/bin/env python3
 """Two nodes as the HA chapter starts them: the first copy, waiting for the active, wrong ids and tokens, a long way.
-
-    standby_pair.py DAEMON HOLDFAST CLOCK_SHIFT.SO [TEST…]
 
 Covers SYN-04 to -06, SYN-15, CFG-05, CFG-10, CFG-11, TOK-05, HST-28, VER-06, LOG-02 and LOG-03.
 """
 import os
 import re
-import sys
 
-import _paths  # noqa: F401
 from cluster_tools import Cli, expect, quietly, url_of
 from harness import USER, wait_for
 from pair_links import Eavesdropper, LinkedPair
-from pair_tools import (LIMIT, TOKEN, follows, has, names_on, run_apart, shown, switch, wait_equal_logs, wait_role,
+from pair_tools import (LIMIT, TOKEN, follows, has, names_on, shown, switch, wait_equal_logs, wait_role,
                         wait_whole, write)
 from secret_search import holds
 from standby_pair_tools import shows_lag
@@ -75,9 +70,9 @@ def comes_back(active, passive):
     wait_whole(active, passive)
 
 
-def test_passive_first(place, _, library):
+def test_passive_first(place, clock_shift):
     """SYN-04: the passive waits; SYN-05: what the active writes is then there, byte for byte; LOG-02."""
-    clock = Clock(library, place.path)
+    clock = Clock(clock_shift, place.path)
     active = place.node("active", extra=words())
     passive = place.node("passive", extra=words(active))
     active.wrapper = passive.wrapper = clock.wrapper
@@ -92,10 +87,10 @@ def test_passive_first(place, _, library):
     comes_back(active, passive)
 
 
-def test_strangers(place, holdfast, library):
+def test_strangers(place, holdfast, clock_shift):
     """CFG-05, CFG-11, TOK-05: another id, another token, an expired one and somebody between are refused, and the log says
     which. He learns no token, and the one that he has seen in use is good for a pair without him."""
-    clock = Clock(library, place.path)
+    clock = Clock(clock_shift, place.path)
     active = place.node("active", extra=words()).start(wrapper=clock.wrapper)
     brief, lasting = (active.client().call("GET", f"users/{USER}/token?ttl={ttl}")["Token"] for ttl in ("1800", "3y"))
     clock.set(HOUR)
@@ -119,7 +114,7 @@ def test_strangers(place, holdfast, library):
     wait_whole(active, place.node("welcome", extra=words(active, token=lasting)).start(wrapper=clock.wrapper, wait=False))
 
 
-def test_distant(place, *_):
+def test_distant(place):
     """LOG-03, SYN-15: a first copy over a long and narrow link tells how far it is, its lag is shown, and nobody waits for it."""
     rate, seconds = 100_000, int(DEADLINE)  # the copy cannot finish before the test lifts the limit
     linked = LinkedPair(place, second_extra=["--ha-observer"], delay=0.05, rate=rate)
@@ -139,7 +134,7 @@ def test_distant(place, *_):
     expect(switch(observer, "active", force=True)[0] == 409, "an observer is promoted")
 
 
-def test_old_files(place, *_):
+def test_old_files(place):
     """VER-06, HST-28: a pair of old versions has one key in its state files; the rest comes from the options."""
     given = ["--ha-enabled", "--ha-id", "old", "--ha-token", TOKEN]
     active = place.node("active", extra=given)
@@ -151,7 +146,3 @@ def test_old_files(place, *_):
     passive.start(wait=False)
     wait_whole(active, passive)
     expect(len(passive.state_file()) >= 17, "the file has all its keys now")
-
-
-if __name__ == "__main__":
-    run_apart((test_passive_first, test_strangers, test_distant, test_old_files), *sys.argv[1:4], chosen=sys.argv[4:])

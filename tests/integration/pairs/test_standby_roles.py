@@ -1,19 +1,14 @@
-#!/usr/bin/env python3
 """The active role moves by hand: planned, forced, by signal, after a loss, and after every crash point.
-
-    standby_roles.py DAEMON HOLDFAST CLOCK_SHIFT.SO [TEST…]
 
 Covers SYN-07 to SYN-14, CFG-09, TRB-06 and D-02.
 """
 import json
 import signal
-import sys
 import time
 
-import _paths  # noqa: F401
 from cluster_tools import Cli, expect, own_id
 from harness import wait_for
-from pair_tools import (LIMIT, PLANNED, Events, become, findings, has, metric, options, pair, run_apart, start_pair,
+from pair_tools import (LIMIT, PLANNED, Events, become, findings, has, metric, options, pair, start_pair,
                         switch, switch_under_load, wait_role, wait_whole, written)
 from standby_roles_tools import stays_passive
 from timing import figure, sized
@@ -24,9 +19,9 @@ STEPS = ("step=promoting", "step=leads", "step=epoch", "step=active")
 LONGEST_GAP = 5  # seconds without a write in a planned switch, on a busy machine. The soak allows 1.
 
 
-def test_planned(place, holdfast, _):
+def test_planned(place, holdfast, pair):
     """SYN-07, SYN-10, SYN-11: two commands, one with --force, and the refusals on the way."""
-    first, second = pair(place)
+    first, second = pair
     expect(written(first, "before"), "the active takes writes")
     status, answer = switch(second, "active")
     expect(status == 409 and own_id(first) in answer["Messages"][0], f"SYN-11: a second active: {status} {answer}")
@@ -46,16 +41,16 @@ def test_planned(place, holdfast, _):
     expect(sorted(history) == [(1, own_id(first)), (2, own_id(second))], f"the epochs before: {history}")
 
 
-def test_under_load(place, *_):
+def test_under_load(place):
     """SYN-07, SYN-08, SYN-12, D-02: by two commands, by --force, and by USR2 and USR1, while clients write."""
     gaps = switch_under_load(place, len(PLANNED), pause=sized(0.03, 0.005))
     figure("pair: longest gap between writes in a planned switch", max(gaps.values()), at_most=LONGEST_GAP)
 
 
-def test_loss(place, holdfast, library):
+def test_loss(place, holdfast, clock_shift):
     """SYN-09, SYN-13: nothing is promoted by itself; by a person within seconds, and with what was acknowledged. The clock that
     is moved is the time of day alone: the soak waits the five minutes."""
-    clock = Clock(library, place.path)
+    clock = Clock(clock_shift, place.path)
     first = place.node("first", extra=options())
     second = place.node("second", extra=options(first))
     first.wrapper = second.wrapper = clock.wrapper
@@ -86,10 +81,10 @@ def crash_after(node, step, number):
     node.start(wait=False)
 
 
-def test_crashes(place, *_):
+def test_crashes(place, pair):
     """SYN-10: a node that has yielded stays so after a crash. A promotion that was cut short goes on with the next start,
     whatever step was the last one."""
-    active, other = pair(place)
+    active, other = pair
     expect(written(active, "before"), "a write of the pair")
     crash_after(active, "step=yielded", signal.SIGUSR2)
     wait_role(active, "yielded")
@@ -106,9 +101,9 @@ def test_crashes(place, *_):
     expect(epochs == list(range(1, len(STEPS) + 1)) and not [*place.path.glob("*/diverged/*")], f"the epochs before: {epochs}")
 
 
-def test_absence(place, *_):
+def test_absence(place, pair):
     """SYN-11: a node that was off while three others were promoted comes back as a passive one, though it was active last."""
-    first, second = pair(place)
+    first, second = pair
     third = place.node("third", extra=options(first)).start(wait=False)
     wait_whole(first, third)
     expect(written(first, "early"), "a write of all three")
@@ -124,7 +119,7 @@ def test_absence(place, *_):
     wait_for(lambda: all(has(first, name) for name in ("early", "promoted-0", "promoted-2")), 20, "it to have everything")
 
 
-def test_edit(place, *_):
+def test_edit(place):
     """TRB-06, SYN-14: Passive is looked at on the first start alone, and when somebody changed it while all were stopped.
     D-02: the signals can be switched off."""
     first, second = pair(place, extra=["--ha-signals=false"])
@@ -140,8 +135,3 @@ def test_edit(place, *_):
     expect(has(second, "edited"), "it has the pair's data")
     first.start(wait=False)
     wait_whole(second, first)
-
-
-if __name__ == "__main__":
-    run_apart((test_planned, test_under_load, test_loss, test_absence, test_crashes, test_edit), *sys.argv[1:4],
-              chosen=sys.argv[4:])

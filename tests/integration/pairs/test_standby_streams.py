@@ -1,16 +1,11 @@
-#!/usr/bin/env python3
-"""Consumers of the log: their rights, and what slow, greedy and gone ones cost the node that hands it out (PRE-03, SYN-15).
-
-    standby_streams.py DAEMON
-"""
+"""Consumers of the log: their rights, and what slow, greedy and gone ones cost the node that hands it out (PRE-03, SYN-15)."""
 import base64
 import struct
-import sys
 
-import _paths  # noqa: F401
+import pytest
+
 from catch_up_tools import generation
-from cluster_tools import run_tests
-from harness import BASIC, Workplace, wait_for
+from harness import BASIC, wait_for
 from standby_streams_tools import BASE, ENTRIES, LIVE, MOST_LOG, PIECE, STREAM, WELCOME, Consumer, beside_slow, wal_size, write
 from timing import SOAK, figure, sized
 from websocket_client import WebSocket
@@ -18,7 +13,12 @@ from websocket_client import WebSocket
 LOG_LIMIT = 128 << 10
 
 
-def rights(node):
+@pytest.fixture(scope="module")
+def node(module_place):
+    return module_place.node(extra=["--log-limit", f"{LOG_LIMIT >> 10}KiB"]).start()
+
+
+def test_rights(node):
     """The log is for superusers, and for the right to it once secrets are sealed; that right opens nothing else."""
     client = node.client()
     client.call("POST", "users", {"Name": "low"})
@@ -42,7 +42,8 @@ def rights(node):
     assert any((one.get("Prefix"), one.get("Key")) == ("profiles", "pea") for one in seen)
 
 
-def objects_again(node):
+@pytest.mark.after("test_rights")
+def test_objects_again(node):
     """B-14: a reader of objects goes on where it was and is told what it has missed, as far as it may see that, while the log reaches
     back. Otherwise, and after a change of rights, it begins anew."""
     def until_live(more="", authorization=BASIC):
@@ -76,38 +77,7 @@ def objects_again(node):
     assert until_live(after(anew))[0]["Type"] == "begin"
 
 
-def slow_reader_loses_rights(node):
-    """PRE-03: changes wait for a reader that is behind. He gets none of those that were written after his right was taken."""
-    client = node.client()
-    client.call("POST", "roles", {"Name": "looker", "Claims": [{"Scope": "profiles", "Action": "list,get", "Specific": "*"}]})
-    client.call("PUT", "users/low", {**client.call("GET", "users/low"), "Roles": ["looker"]})
-    stream = WebSocket(node, STREAM + "?content=objects", authorization="Basic " + base64.b64encode(b"low:low word").decode())
-    while stream.receive()["Type"] != "live":
-        pass
-    for count in range(200):  # more than the sockets hold, less than may wait
-        client.call("POST", "profiles", {"Name": f"ballast-{count}", "Description": "b" * 60_000})
-    client.call("PUT", "users/low", {**client.call("GET", "users/low"), "Roles": []})
-    client.call("POST", "profiles", {"Name": "secret"})
-    seen = [told.get("Key") for told in iter(stream.receive, None)]
-    assert "ballast-0" in seen and "secret" not in seen, seen
-
-
-def others_lose_rights(node):
-    """Leases and agents change the permissions of machines all the time, which must not make a reader copy everything again."""
-    client = node.client()
-    path = "machines/" + client.call("POST", "machines", {"Name": "moves", "Profiles": ["pea"]})["Uuid"]
-    node.client(authorization="Bearer " + client.call("GET", path + "/token")["Token"]).call("GET", path)
-    stream = WebSocket(node, STREAM + "?content=objects", authorization=BASIC)
-    while stream.receive()["Type"] != "live":
-        pass
-    for field, value in (("Address", "10.0.0.7"), ("Profiles", []), ("Secret", "other")):
-        client.call("PATCH", path, [{"op": "replace", "path": "/" + field, "value": value}])
-    client.call("POST", "profiles", {"Name": "afterwards"})
-    assert "afterwards" in (told.get("Key") for told in iter(stream.receive, None))
-    stream.close()
-
-
-def in_real_time(node):
+def test_in_real_time(node):
     consumer = Consumer(node)
     welcome, _ = consumer.until(WELCOME)
     assert welcome[1] == 1
@@ -120,7 +90,15 @@ def in_real_time(node):
     consumer.close()
 
 
-def gone_for_long(node):
+@pytest.mark.only_if(SOAK)
+def test_many_slow(node):
+    """With room for a busy machine. The goal is a fifth more: tests/soak/pairs.py measures it."""
+    alone, beside = beside_slow(node, rounds=3, writes=150)
+    print(f"p99 of writes: {alone * 1e3:.1f} ms alone, {beside * 1e3:.1f} ms beside slow consumers", flush=True)
+    figure("log streams: p99 of writes beside 50 stalled consumers", beside, at_most=3 * alone + 0.01)
+
+
+def test_gone_for_long(node):
     """The log does not grow for a consumer that has stopped reading; when it comes back it gets a base."""
     consumer = Consumer(node)
     message, _ = consumer.until(LIVE)
@@ -136,19 +114,34 @@ def gone_for_long(node):
     assert BASE in seen and PIECE in seen, seen
 
 
-def many_slow(node):
-    """With room for a busy machine. The goal is a fifth more: tests/soak/pairs.py measures it."""
-    alone, beside = beside_slow(node, rounds=3, writes=150)
-    print(f"p99 of writes: {alone * 1e3:.1f} ms alone, {beside * 1e3:.1f} ms beside slow consumers", flush=True)
-    figure("log streams: p99 of writes beside 50 stalled consumers", beside, at_most=3 * alone + 0.01)
+@pytest.mark.after("test_rights")
+def test_slow_reader_loses_rights(node):
+    """PRE-03: changes wait for a reader that is behind. He gets none of those that were written after his right was taken."""
+    client = node.client()
+    client.call("POST", "roles", {"Name": "looker", "Claims": [{"Scope": "profiles", "Action": "list,get", "Specific": "*"}]})
+    client.call("PUT", "users/low", {**client.call("GET", "users/low"), "Roles": ["looker"]})
+    stream = WebSocket(node, STREAM + "?content=objects", authorization="Basic " + base64.b64encode(b"low:low word").decode())
+    while stream.receive()["Type"] != "live":
+        pass
+    for count in range(200):  # more than the sockets hold, less than may wait
+        client.call("POST", "profiles", {"Name": f"ballast-{count}", "Description": "b" * 60_000})
+    client.call("PUT", "users/low", {**client.call("GET", "users/low"), "Roles": []})
+    client.call("POST", "profiles", {"Name": "secret"})
+    seen = [told.get("Key") for told in iter(stream.receive, None)]
+    assert "ballast-0" in seen and "secret" not in seen, seen
 
 
-def main(daemon):
-    with Workplace(daemon) as workplace:
-        node = workplace.node(extra=["--log-limit", f"{LOG_LIMIT >> 10}KiB"]).start()
-        run_tests((rights, objects_again, in_real_time, *[many_slow] * SOAK, gone_for_long, slow_reader_loses_rights,
-                   others_lose_rights), node)
-
-
-if __name__ == "__main__":
-    main(sys.argv[1])
+@pytest.mark.after("test_rights")
+def test_others_lose_rights(node):
+    """Leases and agents change the permissions of machines all the time, which must not make a reader copy everything again."""
+    client = node.client()
+    path = "machines/" + client.call("POST", "machines", {"Name": "moves", "Profiles": ["pea"]})["Uuid"]
+    node.client(authorization="Bearer " + client.call("GET", path + "/token")["Token"]).call("GET", path)
+    stream = WebSocket(node, STREAM + "?content=objects", authorization=BASIC)
+    while stream.receive()["Type"] != "live":
+        pass
+    for field, value in (("Address", "10.0.0.7"), ("Profiles", []), ("Secret", "other")):
+        client.call("PATCH", path, [{"op": "replace", "path": "/" + field, "value": value}])
+    client.call("POST", "profiles", {"Name": "afterwards"})
+    assert "afterwards" in (told.get("Key") for told in iter(stream.receive, None))
+    stream.close()

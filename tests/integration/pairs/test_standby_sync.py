@@ -1,18 +1,16 @@
-#!/usr/bin/env python3
-"""What an acknowledged write of a synchronous pair is worth: silent standbys, the strict mode, a passive that is asked.
-
-    standby_sync.py DAEMON HOLDFAST [TEST…]
-"""
+"""What an acknowledged write of a synchronous pair is worth: silent standbys, the strict mode, a passive that is asked."""
 import signal
-import sys
 
-import _paths  # noqa: F401
+import pytest
+
 from cluster_tools import Cli, expect, own_id
 from harness import wait_for
-from pair_tools import findings, has, names_on, pair, run_apart, wait_whole, write
+from pair_tools import findings, has, names_on, pair, wait_whole, write
 from standby_sync_tools import silence_standby
 from steady import freeze
 from timing import figure
+
+pytestmark = pytest.mark.heavy
 
 LONGEST_PAUSE = 2.2  # seconds that a silent standby may cost, once
 
@@ -23,7 +21,7 @@ def test_silent_standby(place, holdfast):
     figure("pair: write pause when the standby falls silent", max(pauses.values()), at_most=LONGEST_PAUSE)
 
 
-def test_strict(place, _):
+def test_strict(place):
     """D-13: --ha-sync strict acknowledges nothing that one disk alone has; reads go on."""
     active, standby = pair(place, extra=["--ha-sync", "strict"])
     client = active.client()
@@ -39,9 +37,9 @@ def test_strict(place, _):
     expect(write(client, "after")[0] == 201, "writes go on")
 
 
-def test_passive_refuses(place, holdfast):
+def test_passive_refuses(place, holdfast, pair):
     """SYN-19: a passive refuses writes, names the active one, and answers local reads."""
-    active, standby = pair(place)
+    active, standby = pair
     expect(write(active.client(), "one")[0] == 201, "a write")
     status, headers, data = standby.client().request("POST", "/api/v3/profiles", {"Name": "two"})
     expect(status == 503 and own_id(active) in data.decode(), f"{status} {data!r}")
@@ -51,7 +49,3 @@ def test_passive_refuses(place, holdfast):
     expect(health == [200, 503], f"/health/active: {health}")
     told = findings(Cli(holdfast, place.path / "home"), active)
     expect("error:" not in told, f"doctor finds fault with a pair in sync: {told}")
-
-
-if __name__ == "__main__":
-    run_apart((test_passive_refuses, test_silent_standby, test_strict), *sys.argv[1:3], chosen=sys.argv[3:])

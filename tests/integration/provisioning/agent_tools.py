@@ -1,12 +1,11 @@
 """Runs the agent as a machine would, with stand-ins for the commands that would affect this host."""
 import re
 import subprocess
-import sys
 
 import _paths  # noqa: F401
 from boot_tools import NUMBERS, key_of
-from cluster_tools import run_tests, url_of
-from harness import Workplace, wait_for
+from cluster_tools import url_of
+from harness import wait_for
 from input_tools import equal, write_file
 from site_tools import Site
 from timing import DEADLINE
@@ -90,8 +89,3 @@ def output_in(log):
     """What a task with one script named `script` has printed."""
     return re.fullmatch(rb"Log for Job: \S+\nStarting task \S+\nRunning script\n(.*)script exited with status 0\nTask \S+ finished\n", log,
                         re.S)[1]
-
-
-def main(names, site_type=AgentSite):
-    with Workplace(sys.argv[1]) as place:
-        run_tests([one for name, one in names.items() if name.startswith("test_")], site_type(place, sys.argv[2]), chosen=sys.argv[3:])

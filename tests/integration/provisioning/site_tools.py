@@ -1,11 +1,9 @@
 """Accounts, agents and content for the tests of provisioning."""
 import json
-import sys
 
 import _paths  # noqa: F401
 from boot_tools import NUMBERS, Server, key_of, port_option
-from cluster_tools import Cli, run_tests
-from harness import Workplace
+from cluster_tools import Cli
 from input_tools import equal, replace, status_of
 
 
@@ -114,8 +112,3 @@ class Agent:
 
     def log(self):
         return self.site.api.request("GET", f"/api/v3/jobs/{self.show('CurrentJob')}/log")[2].decode()
-
-
-def main(names):
-    with Workplace(sys.argv[1]) as place:
-        run_tests([one for name, one in names.items() if name.startswith("test_")], Site(place, sys.argv[2]), chosen=sys.argv[3:])

@@ -1,7 +1,4 @@
-"""The agent runs tasks as Digital Rebar documents it, and never repeats one by itself.
-
-    agent.py DAEMON CLI [TEST...]
-"""
+"""The agent runs tasks as Digital Rebar documents it, and never repeats one by itself."""
 import os
 import pathlib
 import re
@@ -10,7 +7,9 @@ import signal
 import subprocess
 import time
 
-from agent_tools import AgentSite, main, output_in
+import pytest
+
+from agent_tools import AgentSite, output_in
 from cluster_tools import expect, url_of
 from harness import wait_for
 from input_tools import RAW, contains, equal, status_of, write_file
@@ -24,6 +23,11 @@ def is_alive(pid):
         return pathlib.Path(f"/proc/{pid}/stat").read_text().split()[2] != "Z"
     except OSError:
         return False
+
+
+@pytest.fixture(scope="module")
+def site(module_place, holdfast):
+    return AgentSite(module_place, holdfast)
 
 
 def test_environment_and_files(site):
@@ -308,7 +312,3 @@ def test_boot_port_serves_a_static_file(site):
     status, headers, body = site.request("holdfast-agent", "HEAD")
     equal((status, int(headers["content-length"]), body), (200, site.program.stat().st_size, b""))
     expect(site.fetch("holdfast-agent") == site.program.read_bytes(), "a machine has replaced the agent")
-
-
-if __name__ == "__main__":
-    main(globals())

@@ -1,12 +1,10 @@
-"""What an approval gives, and that nothing revoked returns. gains.py searches for what these cases miss.
-
-    grants.py DAEMON CLI [TEST...]
-"""
+"""What an approval gives, and that nothing revoked returns. gains.py searches for what these cases miss."""
 import json
 
-import _paths  # noqa: F401
+import pytest
+
 from input_tools import contains, equal, status_of
-from site_tools import Agent, claims, is_superuser, main, patch
+from site_tools import Agent, Site, claims, is_superuser, patch
 
 READ = '{{.Param "word"}}'
 EVERYTHING = "* * *"
@@ -18,6 +16,11 @@ def next_job_gets(agent):
     got = is_superuser(agent.job_client()), agent.script()
     agent.report()
     return got
+
+
+@pytest.fixture(scope="module")
+def site(module_place, holdfast):
+    return Site(module_place, holdfast)
 
 
 def test_a_grant_covers_one_run(site):
@@ -170,7 +173,3 @@ def test_a_successor_inherits_nothing(site):
     site.set_secret(agent.path, "new")
     site.call("POST", "machines", site.call("DELETE", agent.path))  # an administrator can import it again
     equal(site.call("GET", agent.path + "/params/word?decode=true"), "new")
-
-
-if __name__ == "__main__":
-    main(globals())

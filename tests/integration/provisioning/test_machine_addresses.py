@@ -1,11 +1,9 @@
-"""Which host gets a machine's boot script, and who can give a machine an address.
+"""Which host gets a machine's boot script, and who can give a machine an address."""
+import pytest
 
-    machine_addresses.py DAEMON CLI [TEST...]
-"""
-import _paths  # noqa: F401
 from boot_tools import key_of
 from input_tools import contains, equal, status_of
-from site_tools import main, patch
+from site_tools import Site, patch
 
 SCRIPTS = dict.fromkeys(("{{.Machine.MacAddr}}.ipxe", "{{.Machine.Address}}.ipxe", "hex/{{.Machine.HexAddress}}"), "{{.Machine.Uuid}}")
 mac = "52:54:00:ee:00:{:02x}".format
@@ -14,6 +12,11 @@ mac = "52:54:00:ee:00:{:02x}".format
 def lease(site, address, host, expires="2999-01-01T00:00:00Z"):
     status_of(site.api, "DELETE", "leases/" + address)
     site.call("POST", "leases", {"Addr": address, "Token": host, "Strategy": "MAC", "State": "ACK", "ExpireTime": expires})
+
+
+@pytest.fixture(scope="module")
+def site(module_place, holdfast):
+    return Site(module_place, holdfast)
 
 
 def test_script_of_a_stale_address(site):
@@ -93,7 +96,3 @@ def test_whoami(site):
     equal((key_of(result), "Bearer " + result["Token"]), (key_of(machine), site.discovery.authorization))
     site.machine("local", HardwareAddrs=[mac(40)])
     equal(site.discovery.call("POST", "whoami", {"Fingerprint": fingerprint, "MacAddrs": [mac(40)]})["Result"], {})
-
-
-if __name__ == "__main__":
-    main(globals())

@@ -1,7 +1,4 @@
-"""The starter pack, `machines reinstall`, and the findings about machines and content. tests/soak/installation.py boots a real guest.
-
-    starter.py DAEMON CLI [TEST...]
-"""
+"""The starter pack, `machines reinstall`, and the findings about machines and content. tests/soak/installation.py boots a real guest."""
 import json
 import os
 import re
@@ -9,7 +6,9 @@ import shlex
 import signal
 import subprocess
 
-from agent_tools import AgentSite, Host, main
+import pytest
+
+from agent_tools import AgentSite, Host
 from boot_guide import STARTER
 from cluster_tools import expect
 from harness import skip_part, wait_for
@@ -53,6 +52,11 @@ def start_image(site, host, mac):
     with host.agent.log_path.open("ab") as log:
         host.agent.process = subprocess.Popen(["bash", boot], stdout=log, stderr=log, start_new_session=True, env={
             "PATH": host.variables["PATH"], "HOME": str(host.folder), "STARTER_FOLDER": str(host.folder / "starter"), "STARTER_MAC": mac})
+
+
+@pytest.fixture(scope="module")
+def site(module_place, holdfast):
+    return StarterSite(module_place, holdfast)
 
 
 def test_discovery(site):
@@ -262,7 +266,3 @@ def test_missing_content(site):
         repair()
         expect(needed not in fresh.findings("content-incomplete"), f"{needed} is still reported")
     equal(fresh.findings("content-incomplete"), "")
-
-
-if __name__ == "__main__":
-    main(globals(), StarterSite)

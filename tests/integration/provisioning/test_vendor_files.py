@@ -1,7 +1,4 @@
-"""Images and scripts as vendors and editors make them, and the loss of an unpacked file.
-
-    vendor_files.py DAEMON CLI [TEST...]
-"""
+"""Images and scripts as vendors and editors make them, and the loss of an unpacked file."""
 import os
 import pathlib
 import pty
@@ -9,13 +6,14 @@ import re
 import subprocess
 import tempfile
 
-import _paths  # noqa: F401
+import pytest
+
 from boot_tools import MACHINE_FILE, Server, boot_cluster, key_of, port_option, sha256, tar_image
 from cluster_tools import expect, url_of
 from harness import Workplace
 from input_tools import RAW, contains, equal, status_of
 from recovery_tools import content
-from site_tools import main
+from site_tools import Site
 
 BOM = "\ufeff"
 
@@ -34,6 +32,11 @@ def installer(site, system, image, kernel="vmlinuz"):
     site.upload(f"isos/{system}.iso", image)
     return site.bootenv({MACHINE_FILE: '{{.Env.PathFor "http" .Env.Kernel}}'}, system + "-install", Kernel=kernel,
                         OS={"Name": system, "IsoFile": system + ".iso"})
+
+
+@pytest.fixture(scope="module")
+def site(module_place, holdfast):
+    return Site(module_place, holdfast)
 
 
 def test_plain_iso(site):
@@ -195,7 +198,3 @@ def test_files_lost_on_all_members(site):
         next(node for node in cluster.nodes if node is not server.node).kill()
         damage(kernel)
         expect(server.fetch("os/install/vmlinuz") == kernel, "another kernel is served")
-
-
-if __name__ == "__main__":
-    main(globals())

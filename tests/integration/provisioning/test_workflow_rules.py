@@ -1,15 +1,18 @@
-"""The server's side of Digital Rebar's workflow rules.
+"""The server's side of Digital Rebar's workflow rules."""
+import pytest
 
-    workflow_rules.py DAEMON CLI [TEST...]
-"""
-import _paths  # noqa: F401
 from boot_tools import tar_image
 from input_tools import contains, equal, status_of
-from site_tools import main, patch
+from site_tools import Site, patch
 
 
 def next_job_status(agent):
     return status_of(agent.client, "POST", "jobs", {"Machine": agent.uuid})
+
+
+@pytest.fixture(scope="module")
+def site(module_place, holdfast):
+    return Site(module_place, holdfast)
 
 
 def test_wipe_then_install(site):
@@ -122,7 +125,3 @@ def test_unusable_iso_stops_no_job(site):
     site.wait_unavailable("bootenvs/" + env, "cannot be unpacked")
     equal((agent.show("Available"), agent.work()), (True, tasks))
     equal(status_of(site.api, "PATCH", site.agent().path, patch(Workflow=site.workflow(("live", tasks[0]), (env,)))), 422)
-
-
-if __name__ == "__main__":
-    main(globals())

@@ -1,7 +1,5 @@
 """A backup that is expected and does not happen is a finding, and the manual's recipes continue after a restore.
 
-    backup_jobs.py DAEMON HOLDFAST CLOCK_SHIFT.SO [TEST...]
-
 The timer's command and the recipes are read from the packaged unit and from the manual.
 """
 import json
@@ -10,14 +8,12 @@ import pathlib
 import re
 import shutil
 import subprocess
-import sys
 
-import _paths  # noqa: F401
 from cluster_harness import STEADY, Cluster
 from cluster_tools import expect, quietly, url_of
 from harness import USER, free_port, need_program, wait_for
 from local_access_tools import INIT, Root, basic, status_with
-from pair_tools import pair, run_apart
+from pair_tools import pair
 from recovery_tools import Operator, content, create_profiles, download, upload
 from timing import DEADLINE
 from trust_tools import Clock
@@ -115,7 +111,7 @@ def restore(host, folder, *words):
     host.node.authorization = basic("not the default")
 
 
-def test_failed_runs(place, holdfast, _):
+def test_failed_runs(place, holdfast):
     host = standalone(place, holdfast)
     hook = host.hooks / "copy"
     hook.write_text("#!/bin/sh\nexit 1\n")
@@ -157,8 +153,8 @@ def test_failed_runs(place, holdfast, _):
         expect(status_with(host.node, token, path) == status, f"the built-in account at {path}")
 
 
-def test_timer_that_never_runs(place, holdfast, library):
-    clock = Clock(library, place.path)
+def test_timer_that_never_runs(place, holdfast, clock_shift):
+    clock = Clock(clock_shift, place.path)
     host = standalone(place, holdfast, clock.wrapper)
     host.enable_timer()
     host.reports()
@@ -181,7 +177,7 @@ def test_timer_that_never_runs(place, holdfast, library):
     host.reports()
 
 
-def test_timer_after_restore(place, holdfast, _):
+def test_timer_after_restore(place, holdfast):
     """The off-site copy is all that is left of the first cluster, and the surviving host keeps its directory."""
     need_program("rclone")
     hosts = active, passive = two_members(place, holdfast)
@@ -231,7 +227,7 @@ def test_timer_after_restore(place, holdfast, _):
             expect(node.client().request("GET", "/api/v3/profiles/later0")[0] == status, f"the state in {operator.folder}")
 
 
-def test_pair_after_restore(place, holdfast, _):
+def test_pair_after_restore(place, holdfast):
     """The restored node has no epoch, so it refuses the old directory's stream before it says who it is."""
     active, standby = (Host(place, holdfast, node) for node in pair(place))
     create_profiles(active.node, "first", 1)
@@ -257,7 +253,7 @@ def test_pair_after_restore(place, holdfast, _):
         active.ok("backup", "verify", folder)
 
 
-def test_continuous(place, holdfast, _):
+def test_continuous(place, holdfast):
     hosts = active, passive = two_members(place, holdfast)
     active.follow("roles create", {"password backup": "password backup - <<<its-own-password"})
     folder, trust = place.path / "continuous", place.path / "holdfast.crt"
@@ -300,7 +296,7 @@ def test_continuous(place, holdfast, _):
     passive.reports()
 
 
-def test_continuous_after_restore(place, holdfast, _):
+def test_continuous_after_restore(place, holdfast):
     hosts = active, _ = two_members(place, holdfast)
     active.follow("roles create", {"password backup": "password backup - <<<its-own-password"})
     active.ok("backup", "key", place.path / "recovery.key")
@@ -323,7 +319,7 @@ def test_continuous_after_restore(place, holdfast, _):
     active.reports()
 
 
-def test_urls(place, holdfast, _):
+def test_urls(place, holdfast):
     host = standalone(place, holdfast)
     empty = place.path / "empty"
     empty.mkdir()
@@ -348,8 +344,3 @@ def test_urls(place, holdfast, _):
     (empty / "s3:").mkdir()
     expect("remote location" in host.run("backup", "run", "s3://bucket/x", "--once").stderr, "a URL was taken for an existing directory")
     os.chdir(TOP)
-
-
-if __name__ == "__main__":
-    run_apart((test_failed_runs, test_timer_that_never_runs, test_pair_after_restore, test_continuous, test_urls,
-               test_continuous_after_restore, test_timer_after_restore), *map(os.path.abspath, sys.argv[1:4]), chosen=sys.argv[4:])

@@ -1,7 +1,4 @@
-"""A backup or restore that exits 0 is complete, and a backup folder only gains.
-
-    backup_safety.py DAEMON HOLDFAST CLOCK_SHIFT.SO [TEST...]
-"""
+"""A backup or restore that exits 0 is complete, and a backup folder only gains."""
 import contextlib
 import hashlib
 import json
@@ -12,22 +9,24 @@ import shutil
 import signal
 import ssl
 import subprocess
-import sys
 
-import _paths  # noqa: F401
+import pytest
+
 from backup_safety_tools import three_members
 from cluster_harness import Cluster
 from cluster_tools import expect, url_of
 from harness import wait_for
-from pair_tools import LIMIT, become, names_on, pair, run_apart, wait_role, wait_whole
+from pair_tools import LIMIT, become, names_on, pair, wait_role, wait_whole
 from recovery_tools import (Operator, blob_of, content, create_profiles, download, has_secret, now, overwrite, stored_at, upload,
                             wait_active)
 from standby_backup_tools import Backup, backup_token
 from steady import freeze
 from trust_tools import Clock
 
+pytestmark = pytest.mark.heavy
 
-def test_lagging_survivor(place, holdfast, _):
+
+def test_lagging_survivor(place, holdfast):
     operator = Operator(place, holdfast)
     cluster, first, second, lagging = three_members(place)
     operator.backup(lagging)
@@ -61,7 +60,7 @@ def test_lagging_survivor(place, holdfast, _):
             expect(names_on(node) & (names | later) == wanted, f"the restore to {target} after ha recover")
 
 
-def test_removed_source(place, holdfast, _):
+def test_removed_source(place, holdfast):
     operator = Operator(place, holdfast)
     _, active, _, leaving = three_members(place)
     backup = Backup(place, holdfast, active)
@@ -77,7 +76,7 @@ def test_removed_source(place, holdfast, _):
         expect(names <= names_on(node), "the backup followed a removed member")
 
 
-def test_promotion(place, holdfast, _):
+def test_promotion(place, holdfast):
     operator = Operator(place, holdfast)
     active, standby = pair(place)
     backup = Backup(place, holdfast, active)
@@ -109,7 +108,7 @@ def test_promotion(place, holdfast, _):
         expect(not names & names_on(node), "latest is the promoted node's state")
 
 
-def test_recovery_key(place, holdfast, _):
+def test_recovery_key(place, holdfast):
     operator, key = Operator(place, holdfast), place.path / "recovery.key"
     cluster = Cluster(place, count=1).form()
     active = cluster.active()
@@ -156,7 +155,7 @@ def rewrite_as_format_1(path):
     path.write_text(json.dumps(record | {"Sha256": digest}, separators=(",", ":")))
 
 
-def test_missing_content(place, holdfast, _):
+def test_missing_content(place, holdfast):
     operator, source = Operator(place, holdfast), place.node("source").start()
     upload(source, "files/kernel", content(1))
     replaced = now()
@@ -195,7 +194,7 @@ def test_missing_content(place, holdfast, _):
     operator.ok(None, "backup", "verify", operator.folder)
 
 
-def test_corrupt_log(place, holdfast, _):
+def test_corrupt_log(place, holdfast):
     operator, source = Operator(place, holdfast), place.node("source").start()
     early, before = create_profiles(source, "early", 5), now()
     late = create_profiles(source, "belated", 5)
@@ -214,8 +213,8 @@ def test_corrupt_log(place, holdfast, _):
         expect(early | late <= names_on(node), "the next backup replaces the corrupt run")
 
 
-def test_clock_jump(place, holdfast, library):
-    operator, clock = Operator(place, holdfast), Clock(library, place.path)
+def test_clock_jump(place, holdfast, clock_shift):
+    operator, clock = Operator(place, holdfast), Clock(clock_shift, place.path)
     source = place.node("source").start(wrapper=clock.wrapper)
     clock.go_wrong(1 / 12)
     ahead_ms = (clock.file.stat().st_mtime + 3600) * 1000
@@ -229,7 +228,7 @@ def test_clock_jump(place, holdfast, library):
         expect(names <= names_on(node), "the offered index lacks writes")
 
 
-def test_retention(place, holdfast, _):
+def test_retention(place, holdfast):
     operator, source = Operator(place, holdfast), place.node("source").start()
 
     def versions():
@@ -256,8 +255,3 @@ def test_retention(place, holdfast, _):
             while piece := os.read(screen, 4096):
                 shown += piece
         expect(re.search(rb"(files|log) .* of ", shown), f"{words[0]} shows no progress: {shown}")
-
-
-if __name__ == "__main__":
-    run_apart((test_recovery_key, test_missing_content, test_corrupt_log, test_clock_jump, test_retention, test_promotion,
-               test_removed_source, test_lagging_survivor), *sys.argv[1:4], chosen=sys.argv[4:])

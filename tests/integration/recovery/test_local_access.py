@@ -1,26 +1,30 @@
-"""Root on a host needs no password in any state, runners guess none, and the total-loss runbook works without one.
-
-    local_access.py DAEMON HOLDFAST DOCS_RECOVER [TEST...]
-"""
+"""Root on a host needs no password in any state, runners guess none, and the total-loss runbook works without one."""
 import json
 import os
 import pathlib
 import re
-import sys
 import tarfile
 
-import _paths  # noqa: F401
+import pytest
+
 from cluster_harness import STEADY, Cluster
 from cluster_tools import expect, url_of
 from harness import USER, wait_for
 from local_access_tools import INIT, Root, basic, status_with
-from pair_tools import pair, run_apart, wait_role
+from pair_tools import wait_role
 from recovery_tools import Operator
 from runbooks_tools import Runbook, expect_data, fill
 from timing import DEADLINE
 
+pytestmark = pytest.mark.heavy
 
-def test_standalone(place, holdfast, _):
+
+@pytest.fixture
+def docs():
+    return pathlib.Path(__file__).resolve().parents[3] / "docs/recover"
+
+
+def test_standalone(place, holdfast):
     first = place.path / "first-password"
     first.write_text("forgotten\n")
     node = place.node(extra=["--admin-password-file", str(first), "--tls-cert", "other.crt", "--tls-key", "other.key"]).start()
@@ -68,8 +72,8 @@ def test_standalone(place, holdfast, _):
     wait_for(lambda: "correct RS_KEY" in root.runner.log_text(), DEADLINE, "the runner to pause its logins")
 
 
-def test_pair(place, holdfast, _):
-    first, second = pair(place)
+def test_pair(place, holdfast, pair):
+    first, second = pair
     Root(place, holdfast, first).set_password("forgotten")
     second.authorization = first.authorization
     for node in (first, second):
@@ -82,9 +86,9 @@ def test_pair(place, holdfast, _):
     root.set_password("regained")
 
 
-def test_pair_becomes_cluster(place, holdfast, _):
+def test_pair_becomes_cluster(place, holdfast, pair):
     """The founding replaces the token that root has logged in with."""
-    first, second = pair(place)
+    first, second = pair
     root = Root(place, holdfast, first)
     root.set_password("forgotten")
     wait_for(lambda: json.loads((first.root / "ha-state.json").read_text())["Roots"], DEADLINE, "the pair's own token")
@@ -105,7 +109,7 @@ def form(place, holdfast, count):
     return roots
 
 
-def test_cluster(place, holdfast, _):
+def test_cluster(place, holdfast):
     first, second = form(place, holdfast, 2)
     first.set_password("forgotten")
     second.set_password("set on a passive member")
@@ -121,7 +125,7 @@ def test_cluster(place, holdfast, _):
     expect("intruder" not in first.ok("profiles", "list"), "the removed node's write arrived")
 
 
-def test_hostile_removal(place, holdfast, _):
+def test_hostile_removal(place, holdfast):
     """Each removal revokes root's token before the command has revoked those of the users."""
     active, passive, *others = form(place, holdfast, 4)
     active.set_password("forgotten")
@@ -166,8 +170,3 @@ def test_total_loss(place, holdfast, docs):
     third.node.authorization = basic("regained")
     expect_data(third.node)
     expect("api.example.test" in third.ok("system", "certs", "names"), f"{url_of(third.node)} lost the certificate's name")
-
-
-if __name__ == "__main__":
-    run_apart((test_standalone, test_pair, test_pair_becomes_cluster, test_cluster, test_hostile_removal, test_total_loss),
-              *sys.argv[1:3], pathlib.Path(sys.argv[3]), chosen=sys.argv[4:])

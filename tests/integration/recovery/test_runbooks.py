@@ -1,21 +1,24 @@
 """Runs the commands of the runbooks in docs/recover/ against daemons that have the runbook's fault.
 
-    runbooks.py DAEMON HOLDFAST DOCS_RECOVER [TEST...]
-
 Example addresses, paths and placeholders are replaced by the test's own, and `systemctl` starts or stops the host's daemon.
 """
 import pathlib
 import re
 import shutil
-import sys
 
-import _paths  # noqa: F401
+import pytest
+
 from backup_safety_tools import three_members
 from cluster_tools import expect, own_id, peer_ids, url_of
 from harness import wait_for
-from pair_tools import LIMIT, names_on, pair, run_apart, wait_role, wait_whole
+from pair_tools import LIMIT, names_on, wait_role, wait_whole
 from recovery_tools import Operator, create_profiles
 from runbooks_tools import Runbook, expect_data, fill
+
+
+@pytest.fixture
+def docs():
+    return pathlib.Path(__file__).resolve().parents[3] / "docs/recover"
 
 
 def test_cluster(place, holdfast, docs):
@@ -47,8 +50,8 @@ def test_cluster(place, holdfast, docs):
     expect_data(third)
 
 
-def test_pair(place, holdfast, docs):
-    first, second = pair(place)
+def test_pair(place, holdfast, docs, pair):
+    first, second = pair
     fill(Operator(place, holdfast), first)
     wait_whole(first, second)
     page = docs / "pair-failover.md"
@@ -72,7 +75,3 @@ def test_pair(place, holdfast, docs):
     book.run(second)
     book.check(first)
     expect(names <= names_on(first), "the diverged write was not reapplied")
-
-
-if __name__ == "__main__":
-    run_apart((test_pair, test_cluster), *sys.argv[1:3], pathlib.Path(sys.argv[3]), chosen=sys.argv[4:])

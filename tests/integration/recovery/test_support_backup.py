@@ -1,18 +1,15 @@
-"""The support archive (C-23) and the backup timer's command (B-11) on three members.
-
-usage: support_backup.py HOLDFASTD HOLDFAST
-"""
+"""The support archive (C-23) and the backup timer's command (B-11) on three members."""
 import concurrent.futures
 import json
 import re
-import sys
 import tarfile
 import time
 
-import _paths  # noqa: F401
+import pytest
+
 from cluster_harness import Cluster
-from cluster_tools import Cli, expect, quietly, run_tests, wait_member
-from harness import PASSWORD, USER, Workplace, wait_for
+from cluster_tools import Cli, expect, quietly, wait_member
+from harness import PASSWORD, USER, wait_for
 from secret_search import holds
 from steady import STEADY_ACTIVE, freeze
 from timing import DEADLINE, figure
@@ -40,7 +37,20 @@ def backup_age(node):
         "BackupAgeS" in node.client().call("GET", "system/consensus/health")
 
 
-def backup_timer(cli, cluster):
+@pytest.fixture(scope="module")
+def cluster(module_place):
+    cluster = Cluster(module_place, extra=STEADY_ACTIVE).form()
+    for node in cluster.nodes:
+        wait_member(cluster, node)
+    return cluster
+
+
+@pytest.fixture(scope="module")
+def cli(module_place, holdfast):
+    return Cli(holdfast, module_place.path / "home")
+
+
+def test_backup_timer(cli, cluster):
     """B-11: one passive member acts, and goes on after a fail-over. Its folder restores."""
     hook, heard = cli.home / "backup.d" / "10-note", cli.home / "heard"
     hook.parent.mkdir()
@@ -103,7 +113,7 @@ def members_in(texts):
     return {name.split("/")[0] for name in texts if "/" in name}
 
 
-def support(cli, cluster):
+def test_support(cli, cluster):
     """C-23: of all members, of the last one that answers, and of a base root."""
     secrets = plant_secrets(cluster)
     one, two, three = cluster.nodes
@@ -128,15 +138,3 @@ def support(cli, cluster):
     (two.root / "journal/current.jsonl").symlink_to(one.root / "ha-state.json")
     texts = archive(cli, two, secrets, "--local", "--base-root", str(two.root))
     expect("journal.jsonl" not in texts, "a link in the base root led to somebody else's file")
-
-
-def main():
-    with Workplace(sys.argv[1]) as workplace:
-        cluster = Cluster(workplace, extra=STEADY_ACTIVE).form()
-        for node in cluster.nodes:
-            wait_member(cluster, node)
-        run_tests([backup_timer, support], Cli(sys.argv[2], workplace.path / "home"), cluster, chosen=sys.argv[3:])
-
-
-if __name__ == "__main__":
-    main()

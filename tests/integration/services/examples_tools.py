@@ -86,6 +86,3 @@ def dhcp(site):
     expect(lease(site, 3, "10.77.0.123")["ip"] != "10.77.0.123", "the successor gave a leased address to another client")
     expect(lease(site, 1)["ip"] == "10.77.0.123" and lease(site, 2)["ip"] == "10.77.0.50", "a client got another address")
     wait_for(lambda: fetch(f"tftp://{vip}/files/boot") == "loader", 10, "the file over TFTP")
-
-
-TESTS = [proxy, dhcp]

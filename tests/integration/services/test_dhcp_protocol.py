@@ -1,7 +1,4 @@
-"""What dnsmasq sends under Holdfast's configuration, packet by packet. Needs root.
-
-    dhcp_protocol.py DAEMON CLI [TEST...]
-"""
+"""What dnsmasq sends under Holdfast's configuration, packet by packet. Needs root."""
 import contextlib
 import itertools
 import json
@@ -10,15 +7,17 @@ import re
 import socket
 import struct
 import subprocess
-import sys
 import time
 
-import _paths  # noqa: F401
-from cluster_tools import expect, run_tests
+import pytest
+
+from cluster_tools import expect
 from harness import need_program, skip, wait_for
 from service_site import EXAMPLES, fetch, service_site
 from timing import DEADLINE
 from vip_rig import sh
+
+pytestmark = [pytest.mark.heavy, pytest.mark.root]
 
 DISCOVER, OFFER, REQUEST, ACK, NAK, INFORM = 1, 2, 3, 5, 6, 8
 LAN, VLAN = "10.77.0", "10.66.0"  # the test is a client on the first, and the relay agent of the second
@@ -170,7 +169,22 @@ def equal(got, wanted):
     expect(got == wanted, f"expected {wanted}, got {got}")
 
 
-def neighbor(lab):
+@pytest.fixture(scope="module")
+def shared_lab(module_stack, holdfastd, holdfast):
+    for program in ("dnsmasq", "ss"):
+        need_program(program)
+    if not (LOADERS / "undionly.kpxe").exists():
+        skip("needs the package ipxe")
+    return Lab(module_stack.enter_context(service_site(holdfastd, holdfast, count=1)))
+
+
+@pytest.fixture
+def lab(shared_lab):
+    shared_lab.reset()
+    return shared_lab
+
+
+def test_neighbor(lab):
     """Replies to a client of another server that selects it, reboots, rebinds, or asks for options."""
     def replies():
         theirs = f"{LAN}.10"
@@ -197,7 +211,7 @@ def neighbor(lab):
     equal(lab.reply_kind(2, REQUEST, {50: packed(f"{LAN}.120")}), ACK)  # a lease that was lost
 
 
-def notations(lab):
+def test_notations(lab):
     domains = b"\7example\3com\0\3lab\xc0\0"
     in_decimal = ",".join(map(str, domains))
     routes = bytes([16, 10, 5, 10, 77, 0, 1, 0, 10, 77, 0, 2])
@@ -226,7 +240,7 @@ def notations(lab):
     equal(warning.count("option "), len(wrong) + 1)
 
 
-def two_subnets(lab):
+def test_two_subnets(lab):
     def check_held():
         for network, address in held.items():
             wait_for(lambda n=network, a=address: lab.offer(n, 2, {50: packed(a)})["address"] != a, 20, f"{address} to be kept from others",
@@ -254,7 +268,7 @@ def two_subnets(lab):
     lab.wait_leases(*held.values(), *reserved)
 
 
-def client_ids(lab):
+def test_client_ids(lab):
     for network in (LAN, VLAN):
         lab.subnet(network)
     lab.start(client_ids=True)
@@ -265,7 +279,26 @@ def client_ids(lab):
     equal([lab.ask(network, 1, REQUEST, {**ids[network], 50: packed(held[network])})["kind"] for network in (LAN, VLAN, LAN)], [ACK] * 3)
 
 
-def boot_files(lab):
+def test_wrong_listen_address(lab):
+    lab.subnet(LAN)
+    lab.server.define("dhcp", where="active", dnsmasq={"listen": [f"{LAN}.201"]})
+    wait_for(lambda: "none of the addresses in `listen`" in lab.server.service("dhcp").get("Error", ""), 20, "the error")
+    lab.start(listen=[f"{LAN}.201", f"{LAN}.11"])
+
+
+def test_boot_port_changes(lab):
+    lab.set_boot_port(None)
+    lab.subnet(LAN)
+    lab.start(example=True)
+    equal(lab.offer(LAN, 1, IPXE)["file"], "holdfast.ipxe")
+    wait_for(lambda: "the boot port is off" in lab.server.run("doctor").stdout, 20, "the finding", step=0.3)
+    for port in (re.search(r"add RS_BOOT_PORT=(\d+)", lab.warning())[1], "8081"):
+        lab.set_boot_port(port)
+        lab.wait_script(f"http://{lab.vip}:{port}/holdfast.ipxe")
+        wait_for(lambda: not lab.warning(), 20, "the warning to end")
+
+
+def test_boot_files(lab):
     """A service file without `loaders` sends names as they are, and serves the file root."""
     files = lab.files
     lab.set_boot_port("8091")
@@ -295,7 +328,7 @@ def boot_files(lab):
     expect(f"no boot file for subnet net{LAN}: set `boot`" in lab.warning(), lab.warning())
 
 
-def chain_to_boot_port(lab):
+def test_chain_to_boot_port(lab):
     lab.set_boot_port("8091")
     lab.subnet(LAN)
     lab.subnet(VLAN, {67: TEMPLATE})
@@ -322,7 +355,7 @@ def chain_to_boot_port(lab):
     wait_for(lambda: f"left out: option 67 of reservation {LAN}.54" in lab.warning(), 20, "a warning")
 
 
-def boot_servers(lab):
+def test_boot_servers(lab):
     """Which address iPXE gets, with several addresses and with NextServer."""
     def script(network, client):
         reply = lab.offer(network, client, IPXE)
@@ -342,35 +375,7 @@ def boot_servers(lab):
     equal(lab.warning(), "")
 
 
-def second_virtual_ip(lab):
-    lab.set_boot_port("8091")
-    second = f"{VLAN}.200"
-    for network in (LAN, VLAN):
-        lab.subnet(network)
-    lab.server.net(f"ip addr add {VLAN}.11/24 dev c0")
-    lab.server.ask(f"ha address --add {second}/24@c0")
-    wait_for(lambda: f" {second}/" in lab.server.net("ip -4 addr"), 20, "the second virtual IP")
-    lab.start(example=True)
-    urls = [lab.offer(network, 1, IPXE)["file"] for network in (LAN, VLAN)]
-    equal(urls, [f"http://{address}:8091/holdfast.ipxe" for address in (lab.vip, second)])
-    wait_for(lambda: (fetch(urls[1]) or "").startswith("#!ipxe"), 20, "the script at the second virtual IP")
-    lab.server.ask(f"ha address --remove {second}")
-    lab.server.net(f"ip addr del {VLAN}.11/24 dev c0")
-
-
-def boot_port_changes(lab):
-    lab.set_boot_port(None)
-    lab.subnet(LAN)
-    lab.start(example=True)
-    equal(lab.offer(LAN, 1, IPXE)["file"], "holdfast.ipxe")
-    wait_for(lambda: "the boot port is off" in lab.server.run("doctor").stdout, 20, "the finding", step=0.3)
-    for port in (re.search(r"add RS_BOOT_PORT=(\d+)", lab.warning())[1], "8081"):
-        lab.set_boot_port(port)
-        lab.wait_script(f"http://{lab.vip}:{port}/holdfast.ipxe")
-        wait_for(lambda: not lab.warning(), 20, "the warning to end")
-
-
-def missing_loaders(lab):
+def test_missing_loaders(lab):
     """They are installed while dnsmasq runs, one as a link into another directory."""
     lab.set_boot_port("8091")
     loaders, boot = lab.server.system / "ipxe", lab.server.system / "boot"
@@ -389,30 +394,17 @@ def missing_loaders(lab):
     equal(lab.tftp("ipxe.efi"), b"uefi")
 
 
-def wrong_listen_address(lab):
-    lab.subnet(LAN)
-    lab.server.define("dhcp", where="active", dnsmasq={"listen": [f"{LAN}.201"]})
-    wait_for(lambda: "none of the addresses in `listen`" in lab.server.service("dhcp").get("Error", ""), 20, "the error")
-    lab.start(listen=[f"{LAN}.201", f"{LAN}.11"])
-
-
-def main():
-    def on_empty_cluster(test):
-        def run(lab):
-            lab.reset()
-            test(lab)
-        run.__name__ = test.__name__
-        return run
-
-    for program in ("dnsmasq", "ss"):
-        need_program(program)
-    if not (LOADERS / "undionly.kpxe").exists():
-        skip("needs the package ipxe")
-    with service_site(*sys.argv[1:3], count=1) as site:
-        tests = (neighbor, notations, two_subnets, client_ids, wrong_listen_address, boot_port_changes, boot_files,
-                 chain_to_boot_port, boot_servers, missing_loaders, second_virtual_ip)
-        run_tests([on_empty_cluster(test) for test in tests], Lab(site), chosen=sys.argv[3:])
-
-
-if __name__ == "__main__":
-    main()
+def test_second_virtual_ip(lab):
+    lab.set_boot_port("8091")
+    second = f"{VLAN}.200"
+    for network in (LAN, VLAN):
+        lab.subnet(network)
+    lab.server.net(f"ip addr add {VLAN}.11/24 dev c0")
+    lab.server.ask(f"ha address --add {second}/24@c0")
+    wait_for(lambda: f" {second}/" in lab.server.net("ip -4 addr"), 20, "the second virtual IP")
+    lab.start(example=True)
+    urls = [lab.offer(network, 1, IPXE)["file"] for network in (LAN, VLAN)]
+    equal(urls, [f"http://{address}:8091/holdfast.ipxe" for address in (lab.vip, second)])
+    wait_for(lambda: (fetch(urls[1]) or "").startswith("#!ipxe"), 20, "the script at the second virtual IP")
+    lab.server.ask(f"ha address --remove {second}")
+    lab.server.net(f"ip addr del {VLAN}.11/24 dev c0")

@@ -1,23 +1,28 @@
-"""The shipped service files with Debian's HAProxy, nginx and dnsmasq. Needs root.
+"""The shipped service files with Debian's HAProxy, nginx and dnsmasq. Needs root."""
+import pytest
 
-    examples.py DAEMON CLI [TEST...]
-"""
-import sys
-
-import _paths  # noqa: F401
-from cluster_tools import run_tests, select_tests
-from examples_tools import TESTS
+from examples_tools import dhcp, proxy
 from harness import need_program
 from service_site import service_site
 
+pytestmark = pytest.mark.root
 
-def main():
+
+@pytest.fixture(autouse=True, scope="module")
+def programs():
     for program in ("haproxy", "nginx", "dnsmasq", "busybox"):
         need_program(program)
-    for test in select_tests(TESTS, sys.argv[3:]):
-        with service_site(*sys.argv[1:3]) as site:
-            run_tests([test], site)
 
 
-if __name__ == "__main__":
-    main()
+@pytest.fixture
+def site(stack, holdfastd, holdfast):
+    return stack.enter_context(service_site(holdfastd, holdfast))
+
+
+@pytest.mark.heavy
+def test_proxy(site):
+    proxy(site)
+
+
+def test_dhcp(site):
+    dhcp(site)

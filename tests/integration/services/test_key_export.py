@@ -1,17 +1,12 @@
-"""`holdfast kv export`, `import` and `txn`, and the limits of keys as the CLI shows them.
-
-    key_export.py DAEMON CLI [TEST...]
-"""
+"""`holdfast kv export`, `import` and `txn`, and the limits of keys as the CLI shows them."""
 import base64
 import json
 import os
 import subprocess
-import sys
 import threading
 
-import _paths  # noqa: F401
-from cluster_tools import Cli, expect, run_tests, select_tests
-from harness import Workplace, wait_for
+from cluster_tools import Cli, expect
+from harness import wait_for
 from timing import DEADLINE
 
 MIB = 1 << 20
@@ -19,7 +14,7 @@ MIB = 1 << 20
 
 class Store:
     def __init__(self, place, name="n1"):
-        self.node, self.cli = place.node(name).start(), Cli(sys.argv[2], place.path / f"{name}-home")
+        self.node, self.cli = place.node(name).start(), Cli(place.holdfast, place.path / f"{name}-home")
         self.client = self.node.client()
 
     def run(self, *words, given=None, status=0, **options):
@@ -43,7 +38,7 @@ class Store:
         return out
 
 
-def round_trip(place):
+def test_round_trip(place):
     source, target = Store(place, "source"), Store(place, "target")
     values = [b"", b"prod", b"true", b"8080", b"\0", b"a\r\nb\r", bytes(range(256)), "\ufeffé\u2028😀\x85".encode(),
               b"\xed\xa0\x80", b' "\\ ']
@@ -71,7 +66,7 @@ def round_trip(place):
     expect(json.loads(target.run("kv", "import", "-", "--skip-ttl", given=taken).stdout)["Imported"] == 1, "--skip-ttl")
 
 
-def bad_documents(place):
+def test_bad_documents(place):
     store, good = Store(place), {"Key": "a", "Value": "x"}
     rows = [{"Key": "b"}, {"Key": "b", "Sealed": True}, {"Key": "b", "Value": "x", "sealed": True}, {"Key": "b", "Value": 1}, good, 5,
             {"Key": "b", "Value": "x", "Base64": "eA=="}, {"Key": "b", "Base64": "!"}, {"Key": "b//", "Value": ""},
@@ -82,7 +77,7 @@ def bad_documents(place):
     expect(store.rows() == [], "a refused document changed something")
 
 
-def snapshot(place):
+def test_snapshot(place):
     """A writer moves a counter between the first and the last page in each transaction."""
     store, ended = Store(place), threading.Event()
     store.put({f"m/{number}": b"" for number in range(4100)})
@@ -109,7 +104,7 @@ def snapshot(place):
         writer.join()
 
 
-def transactions(place):
+def test_transactions(place):
     store = Store(place)
     store.put({"app/binary": b"\xff", "app/env": b"prod"})
     listed, before = json.loads(store.run("kv", "list").stdout), store.rows()
@@ -122,7 +117,7 @@ def transactions(place):
         expect(("warning" in error and "--text" in error) != bool(flags) and store.rows()[1]["Value"] == word, f"{flags}: {error}")
 
 
-def limits(place):
+def test_limits(place):
     store, huge = Store(place), place.path / "huge"
     with open(huge, "wb") as file:
         file.truncate(900 * MIB)
@@ -149,9 +144,3 @@ def limits(place):
     store.client.call("POST", "kv", {"ReplacePrefix": "fill/"})
     wait_for(lambda: severities() == [], DEADLINE, "the end of the finding", step=0.2)
     expect(json.loads(store.run("kv", "import", "-", given=given).stdout) == {"Imported": 4, "Unchanged": 3}, "the repeated import")
-
-
-if __name__ == "__main__":
-    for test in select_tests([round_trip, bad_documents, snapshot, transactions, limits], sys.argv[3:]):
-        with Workplace(sys.argv[1]) as workplace:
-            run_tests([test], workplace)

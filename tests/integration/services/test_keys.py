@@ -1,7 +1,4 @@
-"""The keys of /api/v3/kv and `holdfast kv`.
-
-    keys.py DAEMON CLI CLOCK_SHIFT [TEST...]
-"""
+"""The keys of /api/v3/kv and `holdfast kv`."""
 import base64
 import concurrent.futures
 import http.client
@@ -9,14 +6,14 @@ import json
 import signal
 import ssl
 import subprocess
-import sys
 import time
 
-import _paths  # noqa: F401
+import pytest
+
 import pair_tools
 from cluster_harness import STEADY, Cluster, serve
-from cluster_tools import Cli, expect, quietly, run_tests, select_tests
-from harness import USER, Workplace, wait_for
+from cluster_tools import expect, quietly
+from harness import USER, wait_for
 from recovery_tools import Operator
 from timing import DEADLINE
 from trust_tools import Clock
@@ -57,7 +54,7 @@ class Keys:
         return [one["Key"] for one in self.page(query)["Keys"]]
 
 
-def conditions(place, _):
+def test_conditions(place):
     keys = Keys(place.node().start())
     first = keys.put("app/a", bytes(range(256)), {"If-None-Match": "*"})
     expect(keys.get("app/a") == bytes(range(256)), "the bytes changed")
@@ -87,7 +84,7 @@ def conditions(place, _):
     expect(keys.put("once", "", retry) == keys.put("once", "", retry), "a retry got another revision")
 
 
-def quota(place, _):
+def test_quota(place):
     keys = Keys(place.node().start())
     for number in range(64):
         keys.put(f"large/{number}", bytes(MIB - 100))
@@ -97,7 +94,7 @@ def quota(place, _):
     keys.put("more", "x")
 
 
-def permissions(place, _):
+def test_permissions(place):
     node = place.node().start()
     admin = Keys(node)
     for key in ("app/a", "apple", "other/a", "app/secret?sealed=true"):
@@ -124,7 +121,7 @@ def permissions(place, _):
         expect(keys.client.request("POST", "/api/v3/roles", role)[0] == status, f"granting {specific}")
 
 
-def backups(place, cli):
+def test_backups(place, cli):
     node, secret = place.node().start(), b"the private key of a proxy"
     keys, key_file, backup = Keys(node), place.path / "recovery.key", place.path / "backup"
     keys.expect(400, "PUT", "/tls?sealed=", "first")
@@ -146,7 +143,9 @@ def backups(place, cli):
     expect(keys.page("after=" + cursor)["Reset"] and keys.put("locks/a?ttl=1h") > token, "an old cursor or token is still valid")
 
 
-def many_watchers(place, _):
+@pytest.mark.heavy
+@pytest.mark.apart
+def test_many_watchers(place):
     """One change wakes more watchers than may wait for a worker, and sealed values are too slow to open on the event loop."""
     node = place.node().start()
     keys = Keys(node)
@@ -163,7 +162,7 @@ def many_watchers(place, _):
         expect(response.status == 200 and body.count(b'"Value"') == 20, f"a watcher got {response.status} {body[:200]}")
 
 
-def command_line(place, cli):
+def test_command_line(place, cli):
     node, folder = place.node().start(), place.path / "conf"
 
     def kv(*words, status=0):
@@ -192,7 +191,7 @@ def command_line(place, cli):
     expect(len(json.loads(kv("list", "many/"))) == 2400, "a page is missing")
 
 
-def old_cursors(place, _):
+def test_old_cursors(place):
     node = place.node().start()
     keys = Keys(node)
     keys.put("watched/gone")
@@ -223,7 +222,8 @@ def expect_reset_after_loss(keys, cursor):
     expect(page["Reset"] and [one["Key"] for one in page["Keys"]] == ["kept", "new"], f"the watcher keeps a lost key: {page}")
 
 
-def cursors_in_a_pair(place, _):
+@pytest.mark.heavy
+def test_cursors_in_a_pair(place):
     first, second = pair_tools.pair(place)
     Keys(first).put("kept")
     shared = Keys(first).page()["Cursor"]
@@ -241,8 +241,8 @@ def cursors_in_a_pair(place, _):
     expect(not Keys(first).page(f"after={shared}")["Reset"], "a cursor from before the lost writes was reset")
 
 
-def cursors_after_recovery(place, cli):
-    cluster = Cluster(place, extra=STEADY).form()
+@pytest.mark.heavy
+def test_cursors_after_recovery(place, cli, cluster):
     active = cluster.active()
     survivor = next(node for node in cluster.nodes if node is not active)
     Keys(active).put("kept")
@@ -256,8 +256,8 @@ def cursors_after_recovery(place, cli):
     expect_reset_after_loss(Keys(survivor.start()), lost)
 
 
-def watches(place, cli):
-    cluster = Cluster(place, extra=STEADY).form()
+@pytest.mark.apart
+def test_watches(place, cli, cluster):
     active = cluster.active()
     keys = Keys(next(node for node in cluster.nodes if node is not active))
     keys.put("app/a")
@@ -282,8 +282,9 @@ def watches(place, cli):
     expect([name for line in lines.read() for name in line["Deleted"]] == ["app/a"], lines.read())
 
 
-def lifetimes(place, cli):
-    clock, cluster, ttl = Clock(sys.argv[3], place.path), Cluster(place, extra=STEADY), 3
+@pytest.mark.apart
+def test_lifetimes(place, cli, clock_shift):
+    clock, cluster, ttl = Clock(clock_shift, place.path), Cluster(place, extra=STEADY), 3
     for node in cluster.nodes:
         node.wrapper = clock.wrapper
     keys = Keys(cluster.form().active())
@@ -315,15 +316,3 @@ def lifetimes(place, cli):
         active.process.send_signal(signal.SIGCONT)
         serve(active.start() if name == "kill" else active)
     expect(Keys(cluster.active()).names() == ["held", "permanent"], "a key expired early")
-
-
-def main():
-    tests = [conditions, quota, permissions, backups, many_watchers, command_line, old_cursors, cursors_in_a_pair,
-             cursors_after_recovery, watches, lifetimes]
-    for test in select_tests(tests, sys.argv[4:]):
-        with Workplace(sys.argv[1]) as place:
-            run_tests([test], place, Cli(sys.argv[2], place.path / "home"))
-
-
-if __name__ == "__main__":
-    main()

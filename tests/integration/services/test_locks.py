@@ -1,7 +1,4 @@
-"""`holdfast lock` and its fence. Needs root.
-
-    locks.py DAEMON CLI [TEST...]
-"""
+"""`holdfast lock` and its fence. Needs root."""
 import concurrent.futures
 import contextlib
 import os
@@ -12,12 +9,15 @@ import signal
 import subprocess
 import sys
 
-import _paths  # noqa: F401
+import pytest
+
 from cluster_harness import STEADY, Cluster
-from cluster_tools import Cli, expect, run_tests
-from harness import Workplace, need_root, skip_part, wait_for
+from cluster_tools import Cli, expect
+from harness import skip_part, wait_for
 from service_site import expect_exit, send_signal
 from timing import DEADLINE
+
+pytestmark = pytest.mark.root
 
 NOBODY = ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"]
 
@@ -25,7 +25,7 @@ NOBODY = ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"]
 class Locks:
     def __init__(self, place):
         self.folder, self.cluster = place.path, Cluster(place, extra=STEADY).form()
-        self.cli = Cli(str(pathlib.Path(sys.argv[2]).resolve()), place.path / "home")
+        self.cli = Cli(place.holdfast, place.path / "home")
         self.node = self.cluster.active()
 
     def options(self):
@@ -52,7 +52,12 @@ def children(pid):
     return [int(word) for word in subprocess.run(["pgrep", "-P", str(pid)], capture_output=True).stdout.split()]
 
 
-def passes_everything_on(locks):
+@pytest.fixture(scope="module")
+def locks(module_place):
+    return Locks(module_place)
+
+
+def test_passes_everything_on(locks):
     for command, status in ((["sh", "-c", "exit 42"], 42), (["sh", "-c", "kill -USR1 $$"], 138), (["/no/such"], 127), (["/"], 126)):
         expect_exit(locks.run("job --ttl 1h --timeout 30s", *command), status)
     words = ["--ttl", "[a,b]", "", "-h", "--", "status", "$HOME", "++", "--token=x", "--no-token=maybe"]
@@ -67,7 +72,7 @@ def passes_everything_on(locks):
     expect(not (locks.folder / "ran").exists(), "a command ran without the lock")
 
 
-def excludes_others(locks):
+def test_excludes_others(locks):
     script = "mkdir inside && echo $HOLDFAST_FENCE >>tokens && sleep 0.05 && rmdir inside"
     with concurrent.futures.ThreadPoolExecutor(4) as pool:
         for done in pool.map(lambda _: locks.run("queue --ttl 1m", "sh", "-c", script), range(12)):
@@ -76,7 +81,7 @@ def excludes_others(locks):
     expect(len(tokens) == 12 and tokens == sorted(set(tokens)), tokens)
 
 
-def serves_in_order(locks):
+def test_serves_in_order(locks):
     def waiters():
         return len(locks.node.client().call("GET", "kv?prefix=locks/fair/")["Keys"])
     with contextlib.ExitStack() as stack:
@@ -97,7 +102,7 @@ def serves_in_order(locks):
     expect(words[::2] == ["0", "2", "4", "5"] and len(set(words[1::2])) == 4 and waiters() == 0, words)
 
 
-def stops_all_processes(locks):
+def test_stops_all_processes(locks):
     job = 'trap "sleep 0.3; touch saved; exit" TERM; echo; while :; do sleep 0.1; done'
     with locks.holder("wrapped --ttl 12s", f"sh -c '{job}'; touch next") as holder:
         locks.node.client().call("POST", "kv/locks/wrapped?revoke")
@@ -111,13 +116,13 @@ def stops_all_processes(locks):
         expect((locks.folder / "drained").exists() == finishes, options)
 
 
-def lets_background_work_finish(locks):
+def test_lets_background_work_finish(locks):
     done = locks.run("job --ttl 1h", "bash", "-c", "exec > >(sleep 0.1; cat >copied); echo whole")
     expect((locks.folder / "copied").read_text() == "whole\n" and not done.stderr, done)
     expect_exit(locks.run("job --ttl 1h", "sh", "-c", "sleep 1000 & exit 3"), 3, "in the background")
 
 
-def passes_signals_once(locks):
+def test_passes_signals_once(locks):
     """SIGTERM goes to the process group, and then SIGUSR1 to `holdfast` alone, which forwards them in this order."""
     counter = ("import signal as s; both = {s.SIGUSR1, s.SIGTERM}; s.pthread_sigmask(s.SIG_BLOCK, both); print(flush=True)\n"
                "while s.sigwait(both) == s.SIGTERM: print('got', flush=True)\n"
@@ -138,7 +143,7 @@ def passes_signals_once(locks):
         expect(inside == outside, f"{inside} inside, {outside} outside")
 
 
-def ends_a_shell_loop(locks):
+def test_ends_a_shell_loop(locks):
     job = "[ -e looped ] || { touch looped; exec sleep 200; }"
     loop = f"for round in 1 2; do {locks.cli.binary} lock loop --ttl 1m -- sh -c '{job}'; done"
     pid, terminal = pty.fork()
@@ -153,7 +158,7 @@ def ends_a_shell_loop(locks):
     expect(status == -signal.SIGINT, f"the loop went on after Ctrl-C: {status}")
 
 
-def waits_for_the_daemon(locks):
+def test_waits_for_the_daemon(locks):
     node = locks.cluster.workplace.node("alone").start()
     options = {**locks.options(), "env": locks.cli.variables(node)}
     node.terminate()
@@ -172,7 +177,7 @@ def waits_for_the_daemon(locks):
     node.terminate()
 
 
-def distrusts_a_reset_node(locks):
+def test_distrusts_a_reset_node(locks):
     node = locks.cluster.workplace.node("wiped").start()
     node.client().call("PUT", "kv/locks/held?ttl=1h", "another host")
     command = [locks.cli.binary, "--insecure", "lock", "held", "--", "echo", "ran"]
@@ -186,7 +191,7 @@ def distrusts_a_reset_node(locks):
     node.terminate()
 
 
-def fence_holds(locks):
+def test_fence_holds(locks):
     """The command ignores SIGTERM, changes its user and detaches a child. Each of its processes holds the flock."""
     script = f"trap '' TERM; exec 9>alive; flock 9; setsid sleep 200 & echo; exec {' '.join(NOBODY)} sleep 200"
     for fault in ("stop all", "kill client", "kill fence", "revoke"):
@@ -203,7 +208,7 @@ def fence_holds(locks):
             expect(holder.wait(DEADLINE) == (-9 if fault == "kill client" else 69), f"{fault}: status {holder.returncode}")
 
 
-def needs_no_root(locks):
+def test_needs_no_root(locks):
     if subprocess.run([*NOBODY, "unshare", "--user", "--map-current-user", "--pid", "true"]).returncode != 0:
         return skip_part("this host forbids user namespaces")
     locks.folder.chmod(0o755)
@@ -212,7 +217,7 @@ def needs_no_root(locks):
     expect(done.stdout == "65534 1\n", done)
 
 
-def survives_a_failover(locks):
+def test_survives_a_failover(locks):
     with locks.holder("long --ttl 15s", "echo; read line; exit 3") as holder:
         locks.node.kill()
         survivor = locks.cluster.active().client()
@@ -220,15 +225,3 @@ def survives_a_failover(locks):
         wait_for(lambda: survivor.request("GET", "/api/v3/kv/timer")[0] == 404, 30, "one lifetime", step=0.5)
         error = holder.communicate("\n", DEADLINE)[1]
         expect(holder.returncode == 3 and survivor.request("GET", "/api/v3/kv/locks/long")[0] == 404, error)
-
-
-def main():
-    need_root()
-    with Workplace(sys.argv[1]) as place:
-        run_tests([passes_everything_on, excludes_others, serves_in_order, stops_all_processes, lets_background_work_finish,
-                   passes_signals_once, ends_a_shell_loop, waits_for_the_daemon, distrusts_a_reset_node, fence_holds, needs_no_root,
-                   survives_a_failover], Locks(place), chosen=sys.argv[3:])
-
-
-if __name__ == "__main__":
-    main()

@@ -1,15 +1,14 @@
-"""Several services on several members: the last good configuration, their order, and where the role goes. Needs root.
-
-    placement.py DAEMON CLI [TEST...]
-"""
+"""Several services on several members: the last good configuration, their order, and where the role goes. Needs root."""
 import json
 import shutil
-import sys
 
-import _paths  # noqa: F401
-from cluster_tools import expect, run_tests, select_tests
+import pytest
+
+from cluster_tools import expect
 from harness import wait_for
 from service_site import expect_exit, service_site
+
+pytestmark = [pytest.mark.heavy, pytest.mark.root]
 
 # Notes its file at each start, and exits if that has a typo.
 APP = "cat {config}/v >>starts; echo >>starts; ! grep -q typo {config}/v || exit 1; exec sleep 1000"
@@ -40,7 +39,12 @@ def role_moves(site):
     return sum(server.log().count("event=role_moved") for server in site.servers)
 
 
-def last_good(site):
+@pytest.fixture
+def site(request, stack, holdfastd, holdfast):
+    return stack.enter_context(service_site(holdfastd, holdfast, pair_ips=getattr(request, "param", None)))
+
+
+def test_last_good(site):
     """The third member never sees the good version among the keys."""
     first, second, late = site.servers
     app = {"where": "active", "ttl": "10s", "config": "app/", "user": "nobody", "start_timeout": "1h", "run": ["/bin/sh", "-c", APP]}
@@ -71,7 +75,8 @@ def last_good(site):
     expect(role_moves(site) == 0, "a health rule moved the role")
 
 
-def order(site):
+@pytest.mark.apart
+def test_order(site):
     """`app` comes after `db`. `eager` does not, and exits until `db` is ready. The test decides when that is."""
     events = site.folder / "events"
     first, second, _ = site.servers
@@ -105,7 +110,8 @@ def order(site):
            lines_of(events))
 
 
-def lacking_member(site):
+@pytest.mark.apart
+def test_lacking_member(site):
     first, lacking, third = site.servers
     for server in (first, third):
         server.define("app", where="active", ttl="10s", run=["/bin/sleep", "1000"])
@@ -129,7 +135,8 @@ def lacking_member(site):
     (third if holder is first else first).wait_service("app", State="running")
 
 
-def in_a_pair(site):
+@pytest.mark.parametrize("site", [["10.77.0.11", "10.77.0.12"]], ids=["pair"], indirect=True)
+def test_in_a_pair(site):
     active, standby = site.servers
     for server in site.servers:
         server.define("app", where="all", config="app/", user="nobody", run=["/bin/sh", "-c", APP])
@@ -159,21 +166,11 @@ def in_a_pair(site):
         wait_for(lambda c=command: (done := standby.run(c)).returncode != 0 and "service-nowhere" in done.stdout, 20, command, step=0.3)
 
 
-def pair_on_loopback(site):
+@pytest.mark.parametrize("site", [["127.0.0.1"] * 2], ids=["pair"], indirect=True)
+def test_pair_on_loopback(site):
     """The package's RS_STATIC_IP was left unchanged."""
     active, _ = site.servers
     for command in ("status", "ha doctor"):
         wait_for(lambda c=command: "same API URL" in active.run(c).stdout, 30, command, step=0.3)
     active.define("app", where="all", config="app/", user="nobody", run=["/bin/sh", "-c", APP])
     expect_exit(active.push("app/", {"v": "good"}, "--wait --timeout 1s"), 1, "another node responds")
-
-
-def main():
-    for test in select_tests([last_good, order, lacking_member, in_a_pair, pair_on_loopback], sys.argv[3:]):
-        pair_ips = {in_a_pair: ["10.77.0.11", "10.77.0.12"], pair_on_loopback: ["127.0.0.1"] * 2}.get(test)
-        with service_site(*sys.argv[1:3], pair_ips=pair_ips) as site:
-            run_tests([test], site)
-
-
-if __name__ == "__main__":
-    main()

@@ -1,17 +1,16 @@
-"""What one service's program sees and gets: signals, environment, paths and reloads. Needs root.
-
-    programs.py DAEMON CLI [TEST...]
-"""
+"""What one service's program sees and gets: signals, environment, paths and reloads. Needs root."""
 import json
 import os
 import shutil
 import signal
-import sys
 
-import _paths  # noqa: F401
-from cluster_tools import expect, run_tests
+import pytest
+
+from cluster_tools import expect
 from harness import wait_for
 from service_site import expect_exit, send_signal, service_site
+
+pytestmark = pytest.mark.root
 
 
 def notes(server, name):
@@ -29,7 +28,12 @@ def retire(server, name):
     (server.definitions / f"{name}.yaml").unlink()
 
 
-def stopping(site):
+@pytest.fixture(scope="module")
+def site(module_stack, holdfastd, holdfast):
+    return module_stack.enter_context(service_site(holdfastd, holdfast, count=1))
+
+
+def test_stopping(site):
     server, = site.servers
     inner = 'trap "sleep 1; echo saved >>notes; exit" {}; echo up >>notes; while :; do sleep 0.1; done'
     server.define("wrapped", where="active", ttl="1m", stop_timeout="1h", run=["/bin/sh", "-c", f"sh -c '{inner.format('TERM')}'; true"])
@@ -48,7 +52,7 @@ def stopping(site):
     retire(server, "crashed")
 
 
-def stop_order(site):
+def test_stop_order(site):
     """Each program finishes only if the right processes get the signal. `deaf` stands for a wrapper that passes nothing on."""
     server, = site.servers
     idle = "echo up >>notes; while :; do sleep 0.1; done"
@@ -81,7 +85,7 @@ def stop_order(site):
     expect(found == {name: (["up", "saved"], name.startswith(("deaf", "waits"))) for name in cases}, found)
 
 
-def unstated_authority(site):
+def test_unstated_authority(site):
     server, = site.servers
     file = server.definitions / "dhcp.yaml"
     for fields in ("", "authoritative: false", "authoritative: true"):
@@ -91,7 +95,7 @@ def unstated_authority(site):
     file.unlink()
 
 
-def surroundings(site):
+def test_surroundings(site):
     """The runner sees `data` read-only, as under its unit."""
     server, = site.servers
     data = server.system / "data"
@@ -112,7 +116,7 @@ def surroundings(site):
     retire(server, "app")
 
 
-def links(site):
+def test_links(site):
     server, = site.servers
     top = server.system / "opt"
     for name in ("bin", "deploy", "release", "sticky"):
@@ -141,7 +145,7 @@ def links(site):
     (server.definitions / "linked.yaml").unlink()
 
 
-def reloads(site):
+def test_reloads(site):
     """Like HAProxy, the program keeps its old settings if a reload brings a typo, but cannot start with one."""
     server, = site.servers
     script = "load() { echo $1-$(cat {config}/v) >>notes; }; trap 'load reload' HUP; ! grep -q typo {config}/v || exit 1; load start; " \
@@ -167,16 +171,7 @@ def reloads(site):
     retire(server, "deaf-proxy")
 
 
-def replaced_certificate(site):
-    """The file is replaced, but the daemon has not been told to load it."""
-    server, = site.servers
-    server.net(f"openssl req -x509 -key {server.root}/server.key -subj /CN=replaced -out {server.root}/server.crt")
-    server.define("late", where="active", ttl="1m", run=["/bin/sleep", "1000"])
-    server.wait_service("late", State="running")
-    retire(server, "late")
-
-
-def account_without_rights(site):
+def test_account_without_rights(site):
     """The account has what a runner of 0.3.0 needed."""
     server, = site.servers
     claim = {"Scope": "kv", "Action": "*", "Specific": "limited/*"}
@@ -192,11 +187,10 @@ def account_without_rights(site):
     retire(server, "limited")
 
 
-def main():
-    with service_site(*sys.argv[1:3], count=1) as site:
-        run_tests([stopping, stop_order, unstated_authority, surroundings, links, reloads, account_without_rights, replaced_certificate],
-                  site, chosen=sys.argv[3:])
-
-
-if __name__ == "__main__":
-    main()
+def test_replaced_certificate(site):
+    """The file is replaced, but the daemon has not been told to load it."""
+    server, = site.servers
+    server.net(f"openssl req -x509 -key {server.root}/server.key -subj /CN=replaced -out {server.root}/server.crt")
+    server.define("late", where="active", ttl="1m", run=["/bin/sleep", "1000"])
+    server.wait_service("late", State="running")
+    retire(server, "late")

@@ -1,15 +1,14 @@
-"""Configuration delivery, health and service files of `holdfast run`. Needs root.
-
-    runner.py DAEMON CLI [TEST...]
-"""
+"""Configuration delivery, health and service files of `holdfast run`. Needs root."""
 import json
 import re
-import sys
 
-import _paths  # noqa: F401
-from cluster_tools import expect, run_tests, select_tests
+import pytest
+
+from cluster_tools import expect
 from harness import Client, wait_for
 from service_site import expect_exit, service_site
+
+pytestmark = pytest.mark.root
 
 # Notes its files at each start and reload, and exits if one says so.
 READER = 'load() { echo $(cat {config}/*) >>loads; ! grep -q crash {config}/* || exit 9; }; trap load HUP; load; ' \
@@ -20,7 +19,13 @@ def rules(server):
     return {one["Rule"] for one in json.loads(server.run("ha doctor").stdout or "{}").get("Findings", [])}
 
 
-def delivery(site):
+@pytest.fixture
+def site(request, stack, holdfastd, holdfast):
+    return stack.enter_context(service_site(holdfastd, holdfast, count=getattr(request, "param", 3)))
+
+
+@pytest.mark.parametrize("site", [1], ids=["one_member"], indirect=True)
+def test_delivery(site):
     server = site.servers[0]
     loads = server.system / "run/holdfast-run/app/work/loads"
 
@@ -54,7 +59,7 @@ def delivery(site):
     expect_loads("123", "45", "crash", "45", "45")
 
 
-def rollback_after_takeover(site):
+def test_rollback_after_takeover(site):
     for server in site.servers:
         server.define("app", where="active", ttl="1m", start_timeout="1s", config="app/", user="nobody", run=["/bin/sh", "-c", READER])
     wait_for(lambda: len(server.ask("services")) == 3, 10, "the daemons to see the service")
@@ -71,7 +76,8 @@ def rollback_after_takeover(site):
     wait_for(lambda: "rolled back" in successor.service("app")["ConfigError"], 10, "the report")
 
 
-def local_files(site):
+@pytest.mark.parametrize("site", [1], ids=["one_member"], indirect=True)
+def test_local_files(site):
     server = site.servers[0]
     file = server.definitions / "app.yaml"
     server.ask("files upload /bin/true as program")
@@ -97,7 +103,8 @@ def local_files(site):
         expect(line in seen.splitlines() and "RS_" not in seen, f"{line}: {seen}")
 
 
-def health(site):
+@pytest.mark.apart
+def test_health(site):
     for server in site.servers:
         server.define("app", where="active", ttl="20s", start_timeout="1s", check=["/usr/bin/test", "!", "-e", server.system / "hangs"],
                       run=["/bin/sh", "-c", f"while [ ! -e {server.system}/exits ]; do sleep 0.2; done"])
@@ -121,7 +128,8 @@ def health(site):
         wait_for(lambda c=client, wanted=line: wanted in c.request("GET", "/metrics")[2], 10, line.decode())
 
 
-def cluster_changes(site):
+@pytest.mark.heavy
+def test_cluster_changes(site):
     for server in site.servers:
         server.define("app", where="active", ttl="20s", run=["/bin/sleep", "1000"])
     first = site.holder()
@@ -141,13 +149,3 @@ def cluster_changes(site):
     first.wait_service("app", State="waiting", Failing=False)
     wait_for(lambda: second.run(f"ha transfer {first.name}").returncode == 0, 20, "a switchover", step=0.5)
     first.wait_service("app", State="running")
-
-
-def main():
-    for test in select_tests([delivery, rollback_after_takeover, local_files, health, cluster_changes], sys.argv[3:]):
-        with service_site(*sys.argv[1:3], count=1 if test in (delivery, local_files) else 3) as site:
-            run_tests([test], site)
-
-
-if __name__ == "__main__":
-    main()

@@ -1,50 +1,48 @@
 """Compaction and catching up: the log is cut at the same entry everywhere, over failovers too; who comes late, or was
 away for long, is fed by a snapshot; a transfer that was cut short goes on where it stopped (CON-06, ENR-12, WAL-03,
 WAL-05).
-
-usage: catch_up.py HOLDFASTD
 """
 import os
 import re
 import signal
-import sys
 import threading
 import time
 
-import _paths  # noqa: F401
+import pytest
+
 from catch_up_tools import Load, expect_equal
 from cluster_harness import STEADY, Cluster, node_serves
-from cluster_tools import expect, own_id, peers, quietly, run_tests, wait_member
+from cluster_tools import expect, own_id, peers, quietly, wait_member
 from costly import basic
-from harness import Workplace, wait_for
+from harness import wait_for
 from timing import DEADLINE, figure, sized
 
 RECEIVING = re.compile(r"snapshot_receiving generation=(\d+) bytes=(\d+) stored=(\d+)")
 
 
-def test_cuts(cluster, load):
-    """WAL-05, WAL-03: cuts before and after a hand-over and a death, and the files stay equal."""
-    load.until_cut()
-    expect_equal(cluster, "after a cut")
-    old = cluster.active()
-    old.client().call("POST", "system/passive")
-    load.until_cut()
-    old = cluster.active()
-    old.kill()
-    load.write(next(node for node in cluster.nodes if node is not old))
-    old.start()
-    wait_member(cluster, old)
-    load.until_cut()
-    expect_equal(cluster, "after a hand-over, a death and three cuts")
+@pytest.fixture(scope="module")
+def cluster(module_place):
+    return Cluster(module_place, 3, extra=[*STEADY, "--log-limit", "128KiB"]).form()
 
 
-def test_replayed_password(workplace):
+@pytest.fixture(scope="module")
+def load(cluster):
+    return Load(cluster, 8000)
+
+
+@pytest.fixture(scope="module")
+def large_snapshot(cluster):
+    fill(cluster, 40, 150_000)
+    Load(cluster, 400_000).until_cut(times=2)
+
+
+def test_replayed_password(place):
     """A password that a member took before it knew the rest of its log to be committed is refused once it has replayed the
     change. A member notes what is committed once a second; its metadata of before stand for a kill within that second."""
     def status():
         return early.client(authorization=basic("leaver", "the first word")).request(
             "GET", "/api/v3/profiles?consistency=local")[0]
-    cluster = Cluster(workplace, 3, extra=STEADY).form()
+    cluster = Cluster(place, 3, extra=STEADY).form()
     early = next(node for node in cluster.nodes if node is not cluster.active())
     client = cluster.active().client()
     client.call("POST", "users", {"Name": "leaver"})
@@ -72,6 +70,63 @@ def test_replayed_password(workplace):
     expect(status() == 403, "the old password is still accepted")
 
 
+def test_newcomer_holds_nobody_up(place):
+    """ENR-12: a node that is stopped, then killed, in the middle of its way into a cluster of one: writes go on, for it
+    has no vote before it holds everything; its next life completes the join."""
+    cluster, first, second, posted = stopped_learner(place)
+    times = []
+    for number in range(10):
+        began = time.monotonic()
+        cluster.put(first, f"while-it-sleeps-{number}", "x")
+        times.append(time.monotonic() - began)
+    figure("longest write beside a stopped learner", max(times), at_most=2)
+    second.kill()
+    cluster.put(first, "while-it-is-dead", "x")
+    posted.join(DEADLINE)
+    second.start(wait=False)
+    wait_member(cluster, second)
+    expect(cluster.local(second, "while-it-is-dead") == "x" and voters(first) == 2, "ENR-12: a member in the end")
+
+
+@pytest.mark.parametrize("killed", sized((False,), (False, True)))
+def test_removed_while_learning(place, killed):
+    """ENR-11, REM-09: a learner that is removed before it has its vote, whether it runs or is down, stands alone again
+    with its old data and can be enrolled anew."""
+    cluster, first, second, posted = stopped_learner(place)
+    if killed:
+        second.kill()
+    first.client().call("DELETE", f"system/consensus/node/{own_id(second)}")
+    if killed:
+        second.start(wait=False)
+    else:
+        os.kill(second.process.pid, signal.SIGCONT)
+    wait_for(lambda: quietly(lambda: second.client().request("GET", "/api/v3/profiles/of-before")[0] == 200), 30,
+             "its old data")
+    posted.join(DEADLINE)
+    expect(not posted.is_alive(), "the enrolment was never answered")
+    state = second.client().call("GET", "system/consensus/state")
+    expect(not state["ConsensusEnabled"], f"it still thinks that it is in a cluster: {state}")
+    cluster.enroll(second)
+    wait_member(cluster, second)
+
+
+def test_cuts(cluster, load):
+    """WAL-05, WAL-03: cuts before and after a hand-over and a death, and the files stay equal."""
+    load.until_cut()
+    expect_equal(cluster, "after a cut")
+    old = cluster.active()
+    old.client().call("POST", "system/passive")
+    load.until_cut()
+    old = cluster.active()
+    old.kill()
+    load.write(next(node for node in cluster.nodes if node is not old))
+    old.start()
+    wait_member(cluster, old)
+    load.until_cut()
+    expect_equal(cluster, "after a hand-over, a death and three cuts")
+
+
+@pytest.mark.after("test_cuts")
 def test_late_joiner(cluster, load):
     """WAL-03: a newcomer gets the snapshot, not the log from its beginning, and ends with the same bytes."""
     late = cluster.add_node().start()
@@ -181,6 +236,7 @@ class Interrupted:
         return [int(stored) for _, _, stored in RECEIVING.findall(self.victim.log_text()[self.marked:])]
 
 
+@pytest.mark.usefixtures("large_snapshot")
 def test_resume_after_kill(cluster):
     """The receiver is killed -9 in the middle: its next life asks for the rest only."""
     cut = Interrupted(cluster)
@@ -192,6 +248,7 @@ def test_resume_after_kill(cluster):
     expect_equal(cluster, "after a transfer that was cut by a kill")
 
 
+@pytest.mark.usefixtures("large_snapshot")
 def test_resume_after_cut(cluster):
     """Every link of the sender is cut in the middle: the rest comes over the next one."""
     cut = Interrupted(cluster)
@@ -250,65 +307,3 @@ def stopped_learner(workplace):
         wait_for(lambda: quietly(lambda: second.client().call("GET", "system/consensus/health")["Role"] == "removed"), 20,
                  "it to be out")
     raise AssertionError("the newcomer was promoted too soon every time")
-
-
-def test_removed_while_learning(workplace, killed):
-    """ENR-11, REM-09: a learner that is removed before it has its vote, whether it runs or is down, stands alone again
-    with its old data and can be enrolled anew."""
-    cluster, first, second, posted = stopped_learner(workplace)
-    if killed:
-        second.kill()
-    first.client().call("DELETE", f"system/consensus/node/{own_id(second)}")
-    if killed:
-        second.start(wait=False)
-    else:
-        os.kill(second.process.pid, signal.SIGCONT)
-    wait_for(lambda: quietly(lambda: second.client().request("GET", "/api/v3/profiles/of-before")[0] == 200), 30,
-             "its old data")
-    posted.join(DEADLINE)
-    expect(not posted.is_alive(), "the enrolment was never answered")
-    state = second.client().call("GET", "system/consensus/state")
-    expect(not state["ConsensusEnabled"], f"it still thinks that it is in a cluster: {state}")
-    cluster.enroll(second)
-    wait_member(cluster, second)
-
-
-def test_newcomer_holds_nobody_up(workplace):
-    """ENR-12: a node that is stopped, then killed, in the middle of its way into a cluster of one: writes go on, for it
-    has no vote before it holds everything; its next life completes the join."""
-    cluster, first, second, posted = stopped_learner(workplace)
-    times = []
-    for number in range(10):
-        began = time.monotonic()
-        cluster.put(first, f"while-it-sleeps-{number}", "x")
-        times.append(time.monotonic() - began)
-    figure("longest write beside a stopped learner", max(times), at_most=2)
-    second.kill()
-    cluster.put(first, "while-it-is-dead", "x")
-    posted.join(DEADLINE)
-    second.start(wait=False)
-    wait_member(cluster, second)
-    expect(cluster.local(second, "while-it-is-dead") == "x" and voters(first) == 2, "ENR-12: a member in the end")
-
-
-def main():
-    for test in (test_replayed_password, test_newcomer_holds_nobody_up):
-        with Workplace(sys.argv[1]) as workplace:
-            test(workplace)
-            print(test.__name__, flush=True)
-    for killed in sized((False,), (False, True)):
-        with Workplace(sys.argv[1]) as workplace:
-            test_removed_while_learning(workplace, killed)
-            print(f"test_removed_while_learning, killed {killed}", flush=True)
-    with Workplace(sys.argv[1]) as workplace:
-        cluster = Cluster(workplace, 3, extra=[*STEADY, "--log-limit", "128KiB"]).form()
-        load = Load(cluster, 8000)
-        run_tests((test_cuts, test_late_joiner, test_long_absence), cluster, load)
-        fill(cluster, 40, 150_000)
-        big = Load(cluster, 400_000)
-        big.until_cut(times=2)
-        run_tests((test_resume_after_kill, test_resume_after_cut), cluster)
-
-
-if __name__ == "__main__":
-    main()

@@ -1,23 +1,21 @@
-#!/usr/bin/env python3
-"""Memory and disk space: reclaim, warn, then refuse growth. Needs root.
-
-    space.py DAEMON HOLDFAST [TEST...]
-"""
+"""Memory and disk space: reclaim, warn, then refuse growth. Needs root."""
 import contextlib
 import os
-import sys
 
-import _paths  # noqa: F401
+import pytest
+
 from cluster_harness import STEADY, Cluster
 from cluster_tools import expect
 from etcd_tools import Grpc, Refusal, etcd_options, prefix, refusal
 from harness import wait_for
-from host_tools import fill, findings, isolate_mounts, mounted, wait_finding
+from host_tools import fill, findings, mounted, wait_finding
 from input_tools import RAW, contains, equal, replace, status_of
-from pair_tools import metric, options, run_apart, start_pair
+from pair_tools import metric, options, start_pair
 from recovery_tools import Operator
 from space_tools import MIB, create_until_refused, peak_grows_less, put_key, space
 from steady import freeze
+
+pytestmark = [pytest.mark.root, pytest.mark.usefixtures("own_mounts")]
 
 
 def budget(mib):
@@ -36,7 +34,8 @@ def rewrite(node, times, keys=1):
         equal(put_key(client, f"k{number % keys}", os.urandom(MIB)), 200)
 
 
-def test_log_on_small_disks(place, _):
+@pytest.mark.heavy
+def test_log_on_small_disks(place):
     cluster = Cluster(place, extra=STEADY)
     with contextlib.ExitStack() as stack:
         for node, size in zip(cluster.nodes, (400, 400, 100), strict=True):
@@ -50,7 +49,8 @@ def test_log_on_small_disks(place, _):
         expect(all("event=log_space" not in node.log_text() for node in cluster.nodes), "a disk was full")
 
 
-def test_log_that_fills_its_disk(place, _):
+@pytest.mark.heavy
+def test_log_that_fills_its_disk(place):
     node = place.node()
     with mounted(node.root, "size=1g"):
         rewrite(node.start(), 90, keys=4)
@@ -63,7 +63,8 @@ def test_log_that_fills_its_disk(place, _):
         equal(len(client.request("GET", "/api/v3/kv/k0")[2]), MIB)
 
 
-def test_snapshot_without_room(place, _):
+@pytest.mark.heavy
+def test_snapshot_without_room(place):
     node = place.node(extra=["--log-limit", "11MiB"])
     with mounted(node.root, "size=200m"):
         rewrite(node.start(), 12, keys=12)
@@ -81,7 +82,8 @@ def test_snapshot_without_room(place, _):
         equal([one["Key"] for one in node.start().client().call("GET", "kv")["Keys"]], ["k0"])
 
 
-def test_files_leave_room(place, _):
+@pytest.mark.heavy
+def test_files_leave_room(place):
     node = place.node()
     with mounted(node.root, "size=240m"):
         rewrite(node.start(), 16, keys=16)
@@ -116,7 +118,7 @@ def test_full_memory(place, holdfast):
     wait_finding(operator, node, "space-low", present=False)
 
 
-def test_etcd_history(place, _):
+def test_etcd_history(place):
     node = place.node(extra=etcd_options(*budget(32))).start()
     client = Grpc.of(node)
     watch = client.watch(key=b"hot")
@@ -131,7 +133,7 @@ def test_etcd_history(place, _):
     client.put(b"after", bytes(MIB))
 
 
-def test_share_of_a_machine(place, _):
+def test_share_of_a_machine(place):
     admin = (node := place.node(extra=budget(4)).start()).client()
     path = "machines/" + admin.call("POST", "machines", {"Name": "node1"})["Uuid"]
     agent = node.client(authorization="Bearer " + admin.call("GET", f"{path}/token")["Token"])
@@ -152,17 +154,10 @@ def test_small_minority(place, holdfast):
     expect(create_until_refused(cluster.nodes[2].client(), 500_000), "a forwarded write fits")
 
 
-def test_small_standby(place, _):
+def test_small_standby(place):
     first = place.node("first", extra=options())
     start_pair(first, second := place.node("second", extra=options(first, budget(4))))
     wait_for(lambda: space(first)["Limit"] == 4 * MIB, 10, "the limit of the standby")
     equal(len(create_until_refused(first.client(), 500_000)), 7)
     second.terminate()
     wait_for(lambda: put_key(first.client(), "alone", bytes(MIB)) == 200, 10, "the active node to go on alone")
-
-
-if __name__ == "__main__":
-    isolate_mounts()
-    run_apart((test_log_on_small_disks, test_log_that_fills_its_disk, test_files_leave_room, test_full_memory, test_etcd_history,
-               test_share_of_a_machine, test_small_minority, test_small_standby, test_snapshot_without_room),
-              *sys.argv[1:3], chosen=sys.argv[3:])

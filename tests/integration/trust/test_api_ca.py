@@ -1,22 +1,17 @@
-"""Clients keep one exported file, and a site's own certificates stay in use.
-
-    api_ca.py DAEMON HOLDFAST [TEST...]
-"""
+"""Clients keep one exported file, and a site's own certificates stay in use."""
 import base64
 import json
 import re
 import shutil
 import subprocess
-import sys
 
-import _paths  # noqa: F401
 from api_ca_tools import OWN, covers, found
 from ca_tools import accepts, certificates_in, export, fingerprint, ok, presented, site_certificate
 from cluster_harness import STEADY, Cluster
 from cluster_tools import Cli, expect, own_id
 from etcd_tools import etcd_options, etcd_port
 from harness import wait_for
-from pair_tools import pair, run_apart
+from pair_tools import pair
 from timing import DEADLINE
 
 
@@ -215,8 +210,3 @@ def test_legacy_founder(place, holdfast):
     covers(trusted, node)
     ok(cli, node, "system", "certs", "ca", "--use")
     expect(accepts(trusted, node, select=OWN) and not accepts(early, node, select=OWN), "the switch kept the certificate")
-
-
-if __name__ == "__main__":
-    run_apart((test_one_file, test_key, test_compromise, test_supplied_behind_balancer, test_restored_cluster_certificate, test_pair,
-               test_legacy_founder), *sys.argv[1:3], chosen=sys.argv[3:])

@@ -1,20 +1,17 @@
-"""Generated API certificates follow names, addresses and the clock, as curl sees them. Supplied ones never change.
-
-    generated_certificates.py DAEMON HOLDFAST CLOCK_SHIFT [TEST...]
-"""
+"""Generated API certificates follow names, addresses and the clock, as curl sees them. Supplied ones never change."""
 import base64
 import json
 import os
 import pty
 import shutil
 import subprocess
-import sys
 
-import _paths  # noqa: F401
+import pytest
+
 from cluster_harness import STEADY, Cluster
 from cluster_tools import Cli, expect, url_of
-from harness import skip_part, wait_for
-from pair_tools import pair, run_apart
+from harness import need_program, wait_for
+from pair_tools import pair
 from timing import DEADLINE
 
 YEAR = 365 * 86400
@@ -46,9 +43,14 @@ def shifted(place, library, seconds):
     return "env", f"LD_PRELOAD={os.path.abspath(library)}", f"CLOCK_SHIFT={place.path / 'shift'}"
 
 
-def test_node(place, holdfast, library):
+@pytest.fixture(autouse=True, scope="module")
+def programs():
+    need_program("curl")
+
+
+def test_node(place, holdfast, clock_shift):
     cli, pinned = Cli(holdfast, place.path / "home"), Cli(holdfast, place.path / "pinned")
-    node = place.node().start(wrapper=shifted(place, library, 3 * YEAR))
+    node = place.node().start(wrapper=shifted(place, clock_shift, 3 * YEAR))
     expect(verifies(export(cli, node), node), "a certificate made under a clock that is ahead is not valid")
     ok(pinned, node, "info", "get")
     (place.path / "shift").write_text("0")
@@ -69,7 +71,7 @@ def test_node(place, holdfast, library):
     expect((node.root / "server.crt").read_text() == before, "a restart changed the certificate")
     node.terminate()
     node.address = "127.0.0.77"
-    node.start(wrapper=shifted(place, library, 0))
+    node.start(wrapper=shifted(place, clock_shift, 0))
     wait_for(lambda: verifies(node.root / "server.crt", node), DEADLINE, "the certificate to follow the address")
     expect(verifies(node.root / "server.crt", node, "api.example.test"), "the renewal lost an added name")
     before = (node.root / "server.crt").read_text()
@@ -77,7 +79,7 @@ def test_node(place, holdfast, library):
     wait_for(lambda: (node.root / "server.crt").read_text() != before, DEADLINE, "the renewal of an expired certificate")
 
 
-def test_impostor(place, holdfast, _):
+def test_impostor(place, holdfast):
     """Another key is refused, even if its holder lists the pinned certificate as one of its own."""
     cli, node = Cli(holdfast, place.path / "home"), place.node().start()
     ok(cli, node, "info", "get")
@@ -90,14 +92,14 @@ def test_impostor(place, holdfast, _):
     expect(code == 1 and "different certificate" in err, err)
 
 
-def test_supplied(place, holdfast, library):
+def test_supplied(place, holdfast, clock_shift):
     cli, node = Cli(holdfast, place.path / "home"), place.node()
     node.root.mkdir()
     subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "1", "-subj",
                     "/O=Holdfast/CN=mine", "-keyout", node.root / "server.key", "-out", node.root / "server.crt"],
                    check=True, capture_output=True, timeout=DEADLINE)
     supplied = (node.root / "server.crt").read_text()
-    node.start(wrapper=shifted(place, library, YEAR))
+    node.start(wrapper=shifted(place, clock_shift, YEAR))
     code, _, err = cli.run(node, "system", "certs", "names", "--add", "api.example.test")
     expect(code == 1 and "supplied" in err, err)
     key = base64.b64decode(json.loads(ok(cli, node, "system", "certs", "get"))["Key"])
@@ -111,7 +113,7 @@ def test_supplied(place, holdfast, library):
     expect((node.root / "server.crt").read_text() == supplied, "the supplied certificate was replaced")
 
 
-def test_cluster(place, holdfast, _):
+def test_cluster(place, holdfast):
     cli = Cli(holdfast, place.path / "home")
     one, two = Cluster(place, 2, extra=STEADY).start().nodes
     init = ("init", "--load-balancer", "127.255.0.200", "--force")
@@ -127,15 +129,8 @@ def test_cluster(place, holdfast, _):
     expect(export(cli, one, "--members").read_text().count("BEGIN") == 3, "a member is missing")
 
 
-def test_pair(place, holdfast, _):
+def test_pair(place, holdfast):
     nodes = pair(place)
     wait_for(lambda: len(nodes[0].client().call("GET", "system/consensus/peers")) == 2, 10, "both nodes to be listed")
     trusted = export(Cli(holdfast, place.path / "home"), nodes[0])
     expect(all(verifies(trusted, node, name) for node in nodes for name in (None, "192.0.2.9")), "a node of the pair is not trusted")
-
-
-if __name__ == "__main__":
-    if shutil.which("curl"):
-        run_apart((test_node, test_impostor, test_supplied, test_cluster, test_pair), *sys.argv[1:4], chosen=sys.argv[4:])
-    else:
-        skip_part("curl is not installed")

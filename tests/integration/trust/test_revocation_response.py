@@ -1,32 +1,28 @@
-#!/usr/bin/env python3
 """When a command that replaces the API CA returns, the active member presents no revoked certificate, even on slow disks.
 If the member cannot replace its certificate, the command says so.
-
-    revocation_response.py DAEMON HOLDFAST LIBRARY
-
-LIBRARY is sync_delay.so.
 """
 import json
-import sys
 
-import _paths  # noqa: F401
+import pytest
+
 from api_ca_tools import OWN, covers, found
 from ca_tools import accepts, export, ok, site_certificate
 from cluster_harness import STEADY, Cluster
 from cluster_tools import Cli, expect, own_id
 from harness import wait_for
-from pair_tools import run_apart
+
+pytestmark = [pytest.mark.heavy, pytest.mark.chaos, pytest.mark.time_limit(180)]
 
 SYNC_MS = 400
 LATE = "still presents a revoked certificate"
 UNFINISHED = "the rotation is still in progress"  # after 15 s, which is about what one takes on these disks
 
 
-def test_slow_disks(place, holdfast, library):
+def test_slow_disks(place, holdfast, sync_delay):
     cli, cluster, delays = Cli(holdfast, place.path / "home"), Cluster(place, 3, extra=STEADY), place.path / "delays"
     delays.mkdir()
     for node in cluster.nodes:
-        node.wrapper = ("env", f"LD_PRELOAD={library}", f"SYNC_DELAYS={delays}", "ASAN_OPTIONS=verify_asan_link_order=0")
+        node.wrapper = ("env", f"LD_PRELOAD={sync_delay}", f"SYNC_DELAYS={delays}", "ASAN_OPTIONS=verify_asan_link_order=0")
     one, two, three = cluster.start().nodes
     found(cli, one, two, three)
     ok(cli, one, "system", "certs", "set", *site_certificate(place, "site", "DNS:api.example.test"))
@@ -39,7 +35,7 @@ def test_slow_disks(place, holdfast, library):
     wait_for(lambda: len(json.loads(ok(cli, one, "system", "ha", "roots"))) == 1, 60, "the earlier roots are dropped")
 
 
-def test_failed_replacement(place, holdfast, _library):
+def test_failed_replacement(place, holdfast):
     cli = Cli(holdfast, place.path / "home")
     one, two, three = Cluster(place, 3, extra=STEADY).start().nodes
     found(cli, one, two, three)
@@ -53,7 +49,3 @@ def test_failed_replacement(place, holdfast, _library):
     expect(accepts(revoked, one, select=OWN), "the warning is false: the certificate was replaced")
     obstacle.rmdir()
     covers(export(cli, one, "next"), one)
-
-
-if __name__ == "__main__":
-    run_apart((test_slow_disks, test_failed_replacement), *sys.argv[1:4])

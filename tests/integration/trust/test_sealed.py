@@ -1,18 +1,16 @@
 """Secrets at rest: the log of a cluster, its bases and what members send one another hold no root key, no token and no
 signing secret in the clear, whatever was in force at whatever time (C-06).
-
-usage: sealed.py HOLDFASTD
 """
 import base64
 import binascii
-import sys
 import threading
 
-import _paths  # noqa: F401
+import pytest
+
 from catch_up_tools import Load
 from cluster_harness import TRANSPORT, Cluster, node_serves
-from cluster_tools import expect, run_tests
-from harness import USER, Workplace, wait_for
+from cluster_tools import expect
+from harness import USER, wait_for
 from long_absence import stop_all
 from secret_search import SIGNING
 from steady import STEADY_ACTIVE
@@ -78,7 +76,26 @@ def found_cluster(cluster, secrets):
         cluster.enroll(node)
 
 
-def test_rotations(cluster, secrets, _):
+@pytest.fixture(scope="module")
+def secrets(module_stack, module_place):
+    cluster = Cluster(module_place, 3, extra=["--log-limit", "64KiB", "--token-rotation", "5s", *STEADY_ACTIVE])
+    secrets = Secrets(cluster)
+    module_stack.callback(secrets.end)
+    found_cluster(cluster, secrets)
+    return secrets
+
+
+@pytest.fixture(scope="module")
+def cluster(secrets):
+    return secrets.cluster
+
+
+@pytest.fixture(scope="module")
+def load(cluster):
+    return Load(cluster, 20_000)
+
+
+def test_rotations(cluster, secrets):
     """Roots and tokens are replaced in every way there is."""
     active = cluster.active()
     for order in ({}, {"Now": True}, {"Tokens": True}, {}):
@@ -89,6 +106,7 @@ def test_rotations(cluster, secrets, _):
     secrets.known |= set(mine.values())
 
 
+@pytest.mark.after("test_rotations")
 def test_nothing_in_the_log(cluster, secrets, load):
     """No file of any member has one, once the log from before the founding was cut off."""
     load.until_cut(times=3)
@@ -100,7 +118,8 @@ def test_nothing_in_the_log(cluster, secrets, load):
             raise AssertionError(f"the log of {node.address} holds secrets: {secrets_in(node, secrets)}") from None
 
 
-def test_members_open_them(cluster, secrets, _):
+@pytest.mark.after("test_rotations")
+def test_members_open_them(cluster, secrets):
     """A token of one member is good on all of them, also after all were off."""
     token = cluster.active().client().call("GET", f"users/{USER}/token")["Token"]
     def good(node):
@@ -117,19 +136,3 @@ def test_members_open_them(cluster, secrets, _):
         wait_for(lambda n=node: n.ready() and node_serves(n), 30, f"{node.address} to serve")
         wait_for(lambda n=node: good(n), 10, f"{node.address} to take the token after its start")
     expect(not any("secrets_locked" in node.log_text() for node in cluster.nodes), "no member lacked the key")
-
-
-def main():
-    with Workplace(sys.argv[1]) as workplace:
-        cluster = Cluster(workplace, 3, extra=["--log-limit", "64KiB", "--token-rotation", "5s", *STEADY_ACTIVE])
-        secrets = Secrets(cluster)
-        try:
-            found_cluster(cluster, secrets)
-            run_tests([test_rotations, test_nothing_in_the_log, test_members_open_them], cluster, secrets,
-                      Load(cluster, 20_000))
-        finally:
-            secrets.end()
-
-
-if __name__ == "__main__":
-    main()

@@ -1,27 +1,24 @@
-"""`holdfast ha upgrade` and `POST system/restart` on three members (VER-05, B-13). With --quiet-machine the clients write
+"""`holdfast ha upgrade` and `POST system/restart` on three members (VER-05, B-13). With HOLDFAST_QUIET_MACHINE=1 the clients write
 faster, and the member that was active at first must restart last.
-
-usage: rolling_upgrade.py HOLDFASTD HOLDFAST [--quiet-machine]
 """
 import concurrent.futures
 import json
 import os
 import subprocess
-import sys
 import time
 import types
 
-import _paths  # noqa: F401
+import pytest
+
 import pair_tools
 from cluster_harness import Cluster
-from cluster_tools import Cli, expect, own_id, quietly, run_tests, url_of, wait_member
+from cluster_tools import Cli, expect, own_id, quietly, url_of, wait_member
 from harness import Workplace, wait_for
 from rolling_upgrade_tools import health, upgrade
 from steady import STEADY_ACTIVE
-from timing import figure, sized
+from timing import QUIET, figure, sized
 from upgrade_tools import Clients, Services
 
-QUIET = "--quiet-machine" in sys.argv
 LONGEST_WAIT = 0.3
 CLIENTS = 64 if QUIET else sized(8, 64)
 
@@ -36,7 +33,43 @@ def passives(cluster):
     return [node for node in cluster.nodes if node is not active]
 
 
-def refusals(cli, cluster, services):
+@pytest.fixture(scope="module")
+def cluster(module_place):
+    return Cluster(module_place, extra=["--supervised", *STEADY_ACTIVE])
+
+
+@pytest.fixture(scope="module")
+def services(module_stack, cluster):
+    """Forms the cluster, whose members must start through these services."""
+    services = Services(cluster)
+    cluster.form()
+    for node in cluster.nodes:
+        wait_member(cluster, node)
+    return module_stack.enter_context(services)
+
+
+@pytest.fixture(scope="module")
+def cli(module_place, holdfast):
+    return Cli(holdfast, module_place.path / "home")
+
+
+def test_a_pair(holdfastd, holdfast):
+    """The standby first, as the manual says."""
+    with Workplace(holdfastd) as place:
+        active = place.node("first", extra=pair_tools.options(extra=["--supervised"]))
+        nodes = [place.node("second", extra=pair_tools.options(active, ["--supervised"])), active]
+        services = Services(types.SimpleNamespace(workplace=place, nodes=nodes))
+        pair_tools.start_pair(active, nodes[0])
+        cli = Cli(holdfast, place.path / "home")
+        with services:
+            services.install()
+            for node in nodes:
+                status, out, error = cli.run(node, "ha", "upgrade", "--force", "--wait", "60")
+                expect(status == 0 and services.restarted() == [node], f"{node.root.name}: {out}{error}")
+                pair_tools.wait_whole(active, nodes[0])
+
+
+def test_refusals(cli, cluster, services):
     """VER-05: nothing restarts into a program that would not come back, or while the members have different ones."""
     node = cluster.nodes[0]
     expect("already" in upgrade(cli, node), "nothing is to do at first")
@@ -63,7 +96,7 @@ def refusals(cli, cluster, services):
     alone.kill()
 
 
-def a_busy_host(_, cluster, services):
+def test_a_busy_host(cluster, services):
     """A program that fails to respond once is asked again, and is not taken for 0.1.0, which knows only --version."""
     node = cluster.nodes[0]
     running = os.readlink(node.daemon)
@@ -77,7 +110,7 @@ def a_busy_host(_, cluster, services):
     services.install(running, [node])
 
 
-def under_load(cli, cluster, services):
+def test_under_load(cli, cluster, services):
     """VER-05, B-13: each member restarts once, the active one last, and the clients notice nothing."""
     services.install()
     first = cluster.active()
@@ -99,7 +132,7 @@ def under_load(cli, cluster, services):
     expect(not QUIET or order[-1] is first, f"last: {order[-1].address}")
 
 
-def killed_at_each_step(cli, cluster, services):
+def test_killed_at_each_step(cli, cluster, services):
     """VER-05: before a member is asked, while it is down, and when it is back."""
     services.install()
     variables = {"HOME": str(cli.home), "RS_ENDPOINT": url_of(cluster.nodes[0])}
@@ -119,7 +152,7 @@ def killed_at_each_step(cli, cluster, services):
     expect(len(order) == len(set(order)) == 3, f"each once: {[node.address for node in order]}")
 
 
-def a_member_stays_away(cli, cluster, services):
+def test_a_member_stays_away(cli, cluster, services):
     """VER-05: the command stops there and says how to go on; the other two serve, and refuse to restart."""
     services.install()
     services.held.update(cluster.nodes)
@@ -142,7 +175,8 @@ def a_member_stays_away(cli, cluster, services):
     expect(set(services.restarted()) == set(cluster.nodes) - {away}, "the others follow when it is back")
 
 
-def a_drain_by_command(cli, cluster, _):
+@pytest.mark.usefixtures("services")
+def test_a_drain_by_command(cli, cluster):
     """C-22: asked of another member, by name."""
     drained = cluster.active(60)
     asked, name = passives(cluster)[0], f"server-{cluster.nodes.index(drained) + 1}"
@@ -153,7 +187,7 @@ def a_drain_by_command(cli, cluster, _):
     wait_for(lambda: cli.run(asked, "ha", "transfer", name)[0] == 0, 30, "it to be a candidate again", step=0.2)
 
 
-def two_ask_at_once(cli, cluster, services):
+def test_two_ask_at_once(cli, cluster, services):
     """VER-05: one of them restarts. Nor may one restart while another is dead."""
     both = passives(cluster)
     services.held.update(both)
@@ -171,37 +205,3 @@ def two_ask_at_once(cli, cluster, services):
     error = cli.refused(other, "restart", own_id(other))
     expect("Writes would stop" in error or "is restarting:" in error, error)
     expect(other.process.poll() is None, "it runs on")
-
-
-def a_pair(daemon, holdfast):
-    """The standby first, as the manual says."""
-    with Workplace(daemon) as place:
-        active = place.node("first", extra=pair_tools.options(extra=["--supervised"]))
-        nodes = [place.node("second", extra=pair_tools.options(active, ["--supervised"])), active]
-        services = Services(types.SimpleNamespace(workplace=place, nodes=nodes))
-        pair_tools.start_pair(active, nodes[0])
-        cli = Cli(holdfast, place.path / "home")
-        with services:
-            services.install()
-            for node in nodes:
-                status, out, error = cli.run(node, "ha", "upgrade", "--force", "--wait", "60")
-                expect(status == 0 and services.restarted() == [node], f"{node.root.name}: {out}{error}")
-                pair_tools.wait_whole(active, nodes[0])
-
-
-def main():
-    a_pair(sys.argv[1], os.path.abspath(sys.argv[2]))
-    with Workplace(sys.argv[1]) as workplace:
-        cluster = Cluster(workplace, extra=["--supervised", *STEADY_ACTIVE])
-        services = Services(cluster)
-        cluster.form()
-        for node in cluster.nodes:
-            wait_member(cluster, node)
-        cli = Cli(os.path.abspath(sys.argv[2]), workplace.path / "home")
-        with services:
-            run_tests([refusals, a_busy_host, under_load, killed_at_each_step, a_member_stays_away, a_drain_by_command, two_ask_at_once],
-                      cli, cluster, services)
-
-
-if __name__ == "__main__":
-    main()

@@ -1,20 +1,19 @@
-"""A script moves a virtual IP that is outside the members' subnets, by changing a router's route. Needs root.
-
-    routed_address.py DAEMON CLI
-"""
+"""A script moves a virtual IP that is outside the members' subnets, by changing a router's route. Needs root."""
 import json
 import os
 import pathlib
 import re
-import sys
 import threading
 
-import _paths  # noqa: F401
-from cluster_tools import expect, run_tests
+import pytest
+
+from cluster_tools import expect
 from harness import wait_for
-from host_tools import isolate_mounts, mounted
+from host_tools import mounted
 from site_setup import fresh_site
 from vip_rig import sh
+
+pytestmark = pytest.mark.root
 
 ADDRESS, SECOND = "192.0.2.9", "192.0.2.10"
 # It asks the router for the route through a pipe, as it would call a cloud's API.
@@ -43,7 +42,20 @@ def switch_to(site, server, address=ADDRESS):
     site.write(address)
 
 
-def printed_command_has_the_script(site):
+@pytest.fixture(scope="module")
+def site(own_mounts, module_stack, holdfastd, holdfast):
+    module_stack.enter_context(mounted(FOLDER, "mode=755"))
+    site = module_stack.enter_context(fresh_site(holdfastd, holdfast))
+    PATH.write_text(SCRIPT)
+    PATH.chmod(0o755)
+    os.mkfifo(FOLDER / "router")
+    # Open for writing too, so that it does not end between two scripts.
+    requests = os.fdopen(os.open(FOLDER / "router", os.O_RDWR))
+    threading.Thread(target=route, args=(requests,), daemon=True).start()
+    return site
+
+
+def test_printed_command_has_the_script(site):
     one, two, _ = site.servers
     one.refuses(f"ha init --vip {ADDRESS}/32 --address 10.77.0.11", "--interface-script")
     report = site.init(f'--vip {ADDRESS}/32 --address 10.77.0.11 --interface-script "{PATH}"')
@@ -52,7 +64,8 @@ def printed_command_has_the_script(site):
     switch_to(site, two)
 
 
-def routed_address_needs_a_script(site):
+@pytest.mark.after("test_printed_command_has_the_script")
+def test_routed_address_needs_a_script(site):
     three = site.servers[2]
     three.refuses(f"ha join {site.token} --interface c0", "not in any subnet", "script")
     three.ask(f'ha join {site.token} --interface-script "{PATH}"')
@@ -66,7 +79,8 @@ def routed_address_needs_a_script(site):
     site.check_whole()
 
 
-def addresses_change(site):
+@pytest.mark.after("test_routed_address_needs_a_script")
+def test_addresses_change(site):
     one, _, three = site.servers
     one.refuses(f"ha address {SECOND}/24", "as /32")
     one.ask(f"ha address --add {SECOND}/32")
@@ -76,7 +90,8 @@ def addresses_change(site):
     switch_to(site, one, SECOND)
 
 
-def deleted_script_is_a_finding(site):
+@pytest.mark.after("test_routed_address_needs_a_script")
+def test_deleted_script_is_a_finding(site):
     one = site.servers[0]
     PATH.rename(FOLDER / "elsewhere")
     wait_for(lambda: len(script_findings(one) or []) == 3, 20, "a finding for each member", step=0.3)
@@ -84,7 +99,8 @@ def deleted_script_is_a_finding(site):
     wait_for(lambda: script_findings(one) == [], 20, "the findings to end", step=0.3)
 
 
-def member_without_the_script_is_a_finding(site):
+@pytest.mark.after("test_addresses_change")
+def test_member_without_the_script_is_a_finding(site):
     one, _, three = site.servers
     one.ask(f"ha address {site.rig.cidr}")
     expect("VirtInterfaceScript" not in three.ask("ha renumber --interface-script ''"), "the script stayed")
@@ -93,20 +109,3 @@ def member_without_the_script_is_a_finding(site):
     expect(finding["Name"] == three.name and str(PATH) in finding["What"], finding)
     three.ask(re.search("holdfast (.*)", finding["Remedy"])[1].replace("FILE", f'"{PATH}"'))
     wait_for(lambda: script_findings(one) == [], 20, "the finding to end", step=0.3)
-
-
-def main():
-    isolate_mounts()
-    with mounted(FOLDER, "mode=755"), fresh_site(*map(os.path.abspath, sys.argv[1:3])) as site:
-        PATH.write_text(SCRIPT)
-        PATH.chmod(0o755)
-        os.mkfifo(FOLDER / "router")
-        # Open for writing too, so that it does not end between two scripts.
-        requests = os.fdopen(os.open(FOLDER / "router", os.O_RDWR))
-        threading.Thread(target=route, args=(requests,), daemon=True).start()
-        run_tests([printed_command_has_the_script, routed_address_needs_a_script, addresses_change, deleted_script_is_a_finding,
-                   member_without_the_script_is_a_finding], site)
-
-
-if __name__ == "__main__":
-    main()
