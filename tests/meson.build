@@ -33,6 +33,8 @@ test('a slope check tells rises from saw teeth', python, args: [files('check/slo
   suite: 'check')
 test('a change chooses its tests', python,
   args: [files('check/changed_tests.py'), meson.project_source_root(), meson.project_build_root()], suite: 'check')
+test('new test files are found, and import no other', pytest, args: files('check/discovery.py'), env: pytest_env, suite: 'check',
+  timeout: 120)
 test('the summary counts what was left out', python, args: [files('check/summary.py'), meson.project_source_root()], suite: 'check')
 test('planted mistakes apply', python, args: [files('check/mutants.py'), meson.project_source_root()], suite: 'check')
 test('the differences from earlier releases apply', python, args: files('check/differences.py'), suite: 'check')
