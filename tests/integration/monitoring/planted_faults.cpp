@@ -1,5 +1,5 @@
-// Preloaded into a daemon by crash_reports.py. The file $PLANTED_FAULT names a fault that happens in the next sync of the log, which is
-// a step of the actor log_writer. SIGRTMIN overflows the stack of the thread that receives it.
+// Preloaded into a daemon by test_crash_reports.py. The file $PLANTED_FAULT names a fault that happens in the next sync of the log,
+// which is a step of the actor log_writer. SIGRTMIN overflows the stack of the thread that receives it.
 // In a base root named hung-disk, the report cannot be written.
 #include <fcntl.h>
 #include <sys/prctl.h>

@@ -1,5 +1,5 @@
 // The forwarder's decisions over a routing view that a test sets. The way over real sockets is in
-// tests/integration/api/forwarding.py.
+// tests/integration/api/test_forwarding.py.
 #include "actors/api/forward/inner_exchange.hpp"
 #include "tests/unit/api/forward_world.hpp"
 #include "tests/unit/timing.hpp"

@@ -1,4 +1,4 @@
-// Every role, phase and need. tests/integration/actors/ports.py checks how each port carries out these decisions.
+// Every role, phase and need. tests/integration/actors/test_ports.py checks how each port carries out these decisions.
 #include "actors/serving/serving_role.hpp"
 
 #include <doctest/doctest.h>

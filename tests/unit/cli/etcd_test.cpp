@@ -1,4 +1,4 @@
-// How the CLI shows the etcd keyspace. tests/integration/etcd/import_keys.py covers the import.
+// How the CLI shows the etcd keyspace. tests/integration/etcd/test_import_keys.py covers the import.
 #include "tests/unit/cli/cli_world.hpp"
 #include "tools/console/etcd_summary.hpp"
 
