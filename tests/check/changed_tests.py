@@ -60,8 +60,8 @@ def main():
     daemon_tests = [daemon_test(script, script) for script in scripts]
     for folder, script in (("actors/transfer/links", "files/files_spread"), ("actors/standby", "pairs/test_standby_pair"),
                            ("actors/rotation", "trust/rotation"), ("actors/etcd", "etcd/test_etcdctl"),
-                           ("actors/api/rebar/boot", "boot/test_boot_isos"), ("tools/holdfast/services/dhcp", "services/test_runner"),
-                           ("tools/holdfast/backup", "recovery/test_backup_safety")):
+                           ("actors/api/rebar/boot", "boot/test_boot_isos"), ("tools/runner/dhcp", "services/test_runner"),
+                           ("tools/backup", "recovery/test_backup_safety")):
         assert f"tests/integration/{script}.py" in choose({folder + "/a.cpp"}, daemon_tests)[0], f"{folder} does not select {script}"
 
     # A program is made of its sources, of what they include however far away, and of its libraries.
