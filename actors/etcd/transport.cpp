@@ -19,7 +19,8 @@ public:
     const boost::asio::any_io_executor there = loop_.context.get_executor();
     stream->move_to(there);
     // The session also owns the stream through this, in case that it ends with an exception.
-    const auto on_first = [stream, &first = port_->loops->first_loop, self = weak_from_this()](auto action) {
+    const auto on_first = [stream, &first = port_->loops->first_loop,
+                           self = weak_from_this()](const auto& action) {
       boost::asio::post(first, [self, action] {
         if (const auto alive = self.lock())
           action(*alive);

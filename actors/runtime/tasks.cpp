@@ -265,6 +265,7 @@ task sleep_for(clock::duration span) {
   co_await delay.async_wait(asio::use_awaitable);
 }
 
+// NOLINTBEGIN(clang-analyzer-core.CallAndMessage): as in sleep_for()
 asio::awaitable<bool> wait_until(const std::function<bool()>& condition, clock::duration limit,
                                  clock::duration interval) {
   for (const auto deadline = clock::now() + limit; !condition();) {
@@ -274,6 +275,7 @@ asio::awaitable<bool> wait_until(const std::function<bool()>& condition, clock::
   }
   co_return true;
 }
+// NOLINTEND(clang-analyzer-core.CallAndMessage)
 
 task cancellation_point() {
   co_return;

@@ -155,7 +155,9 @@ private:
     if (definition_.dnsmasq)
       leases.emplace(service_);
     ended.reaped = false;
-    fenced_process process(locked ? lock_.fenced(std::move(command)) : command);
+    if (locked)
+      command = lock_.fenced(std::move(command));
+    fenced_process process(command);
     const auto renewal = locked ? lock_.keep_renewing(process) : std::jthread();
     if (std::exchange(blocked_, false))
       clear_error();

@@ -67,7 +67,7 @@ std::optional<fs::path> unmounted_fstab_entry(const fs::path& directory) {
   while (const auto* entry = table ? ::getmntent(table.get()) : nullptr) {
     if (entry->mnt_dir[0] != '/' || ::hasmntopt(entry, "noauto") != nullptr)
       continue;
-    const auto target = resolved(util::directory_path(entry->mnt_dir));
+    auto target = resolved(util::directory_path(entry->mnt_dir));
     const bool bind = ::hasmntopt(entry, "bind") != nullptr || ::hasmntopt(entry, "rbind") != nullptr;
     if (std::ranges::count(above, target) > 0 &&
         mount_at(target) < (bind ? mount_kind::bind : mount_kind::device))

@@ -28,6 +28,7 @@ void boot_warnings::check_script(const std::string& script) {
 std::vector<std::string> boot_warnings::messages() const {
   constexpr const char* or_unmanaged = "or set Unmanaged in subnets that do not boot";
   std::vector<std::string> out;
+  out.reserve(outside_files_.size());
   for (const auto& [name, files] : outside_files_)
     out.push_back(fmt::format(
         "{} names {}, but uploaded files are below files/: upload them and write files/NAME in the option{}",

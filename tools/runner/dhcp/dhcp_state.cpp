@@ -1,5 +1,6 @@
 #include "tools/runner/dhcp/dhcp_state.hpp"
 
+#include "tools/client/documents/json_access.hpp"
 #include "util/http_status.hpp"
 
 #include <ctime>

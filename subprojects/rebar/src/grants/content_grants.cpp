@@ -89,6 +89,7 @@ void check_included_profiles(const transaction_draft& draft, const identity& ask
                                     "profiles", "getSecure", source.name.key));
     std::ranges::move(included(source.object), std::back_inserter(waiting));
   }
+  // NOLINTNEXTLINE(clang-analyzer-cplusplus.NewDeleteLeaks): object_ref counts its references
 }
 
 /// Whoever writes a task's scripts can use its claims.

@@ -62,9 +62,12 @@ msg::transaction_ptr with_deltas(const msg::transaction_ptr& tx, const store_sta
   auto out = std::make_shared<msg::transaction>(msg::transaction{
       tx->idempotency_key, tx->principal, tx->time, tx->preconditions, {}, tx->answer, tx->proposal});
   out->mutations.reserve(puts.size());
-  for (std::size_t i = 0; i < puts.size(); ++i)
-    out->mutations.push_back(
-        deltas[i].empty() ? puts[i] : msg::mutation{puts[i].prefix, puts[i].key, "", std::move(deltas[i])});
+  for (std::size_t i = 0; i < puts.size(); ++i) {
+    if (deltas[i].empty())
+      out->mutations.push_back(puts[i]);
+    else
+      out->mutations.push_back({puts[i].prefix, puts[i].key, "", std::move(deltas[i])});
+  }
   return out;
 }
 

@@ -155,7 +155,7 @@ long syscall(long number, ...) {
     return ::getrandom(reinterpret_cast<void*>(arguments[0]), static_cast<std::size_t>(arguments[1]), 0);
   const auto [a, b, c, d, e, f] = arguments;
   const auto result = HOLDFAST_REAL(syscall)(number, a, b, c, d, e, f);
-  if (number == SYS_openat2 && result >= 0) // NOLINTNEXTLINE(performance-no-int-to-ptr)
+  if (number == SYS_openat2 && result >= 0 && c != 0) // NOLINTNEXTLINE(performance-no-int-to-ptr)
     after_open(static_cast<int>(result), static_cast<int>(reinterpret_cast<const open_how*>(c)->flags));
   return result;
 }
