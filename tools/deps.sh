@@ -23,8 +23,8 @@ test_packages=(iptables iputils-arping tcpdump strace jq
   openssl ca-certificates e2fsprogs mount attr procps libfuse3-dev tmux libarchive-tools genisoimage
   etcd-server etcd-client python3-grpcio python3-protobuf python3-h2 python3-pytest
   "${service_packages[@]}" haproxy busybox rclone)
-gate_packages=("${test_packages[@]}" clang libclang-rt-dev clang-format clang-tidy shellcheck mypy python3-venv
-  python3-selenium 'chromium | chromium-browser' 'chromium-driver | chromium-chromedriver')
+gate_packages=("${test_packages[@]}" clang libclang-rt-dev clang-format clang-tidy 'clang-tidy-22 | clang-tidy (>= 1:19)' shellcheck mypy
+  python3-venv python3-selenium 'chromium | chromium-browser' 'chromium-driver | chromium-chromedriver')
 soak_packages=("${guest_packages[@]}" fdisk openssh-client
   patroni python3-etcd postgresql lintian mmdebstrap debian-archive-keyring prometheus libyaml-cpp-dev) # the last builds earlier releases
 bench_packages=(keepalived wrk rsync syncthing postgresql

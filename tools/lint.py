@@ -19,11 +19,16 @@ from pathlib import Path
 
 LAST_EXEMPT_COMMIT = "0a671f55"
 SKIP = 77
-# Versions of clang-format demand contradictory layouts, and each version of clang-tidy adds checks. CI has this one.
-LLVM_VERSION = "14"
+# Versions of clang-format demand contradictory layouts. CI has this one.
+FORMAT_VERSION = "14"
+# Unlike Debian 12's default, this version does not spend time on the declarations of system headers.
+TIDY = "clang-tidy-22"
 LANGUAGES = {".cpp": "c++", ".hpp": "c++", ".py": "python", ".sh": "shell"}
-# clang-tidy reads the files below each of these as one translation unit. The first match counts.
-TIDY_UNITS = ("tools/chaos/simulation/preload/", "tools/", "actors/runtime/", "actors/", "tests/unit/", "tests/chaos/", "tests/", "")
+# Each folder directly below one of these is a component, whose files clang-tidy reads as one translation unit.
+CONTAINERS = ("actors", "subprojects", "tools", "tests", "tests/unit", "tools/chaos/simulation")
+# Debian 12's RapidJSON assigns to a const member in a function that nothing calls. clang 19 and later reject it.
+RAPIDJSON = Path("/usr/include/rapidjson")
+RAPIDJSON_FAULT = "GenericStringRef& operator=(const GenericStringRef& rhs) { s = rhs.s; length = rhs.length; }"
 # New source may call untyped modules, because those are exempt.
 MYPY = ["mypy", "--strict", "--allow-untyped-calls", "--follow-imports=silent", "--ignore-missing-imports",
         "--explicit-package-bases", "--scripts-are-modules", "--cache-dir=/dev/null"]
@@ -72,33 +77,48 @@ def compiler_flags(build: Path) -> list[str]:
     return [word for flag in flags for word in flag]
 
 
-def tidy_command(names: list[str], build: Path) -> list[str]:
+def corrected_rapidjson(build: Path) -> Path:
+    """An include folder with a copy of RapidJSON that lacks RAPIDJSON_FAULT."""
+    copy = build / "lint/include/rapidjson"
+    shutil.copytree(RAPIDJSON, copy, dirs_exist_ok=True)
+    (copy / "document.h").write_text((RAPIDJSON / "document.h").read_text().replace(RAPIDJSON_FAULT, ""))
+    return copy.parent
+
+
+def tidy_command(names: list[str], build: Path, flags: list[str]) -> list[str]:
     text = "".join(f'#include "{name}" // NOLINT(bugprone-suspicious-include)\n' for name in names)
     # Only under this name does the analyzer enter included sources.
     unit = build / f"lint/UnifiedSource{hashlib.sha256(text.encode()).hexdigest()[:12]}.cpp"
-    unit.parent.mkdir(exist_ok=True)
     unit.write_text(text)
-    return ["clang-tidy", "--quiet", "--config-file=.clang-tidy", f"--header-filter=/({'|'.join(map(re.escape, names))})$",
-            "--checks=-clang-diagnostic-*", str(unit), "--", "-xc++", "-w", f"-I{Path.cwd()}", *compiler_flags(build),
-            "-Xclang", "-analyzer-config", "-Xclang", "mode=shallow"]
+    return [TIDY, "--quiet", "--config-file=.clang-tidy", f"--header-filter=/({'|'.join(map(re.escape, names))})$",
+            "--checks=-clang-diagnostic-*", str(unit), "--", *flags]
+
+
+def component(name: str) -> str:
+    if name.startswith("tests/fuzz/"):  # each target defines the same functions
+        return name
+    folders = [str(parent) for parent in Path(name).parents if parent.name]
+    return next((folder for folder in folders if os.path.dirname(folder) in CONTAINERS), Path(name).parts[0])
 
 
 def tidy_commands(names: list[str], build: Path) -> Iterator[list[str]]:
-    """Few runs, because each spends half a minute on the headers of the libraries."""
+    """The largest component first, so that the processors finish together."""
+    flags = ["-xc++", "-w", f"-I{Path.cwd()}", "-isystem", str(corrected_rapidjson(build)), *compiler_flags(build),
+             "-Xclang", "-analyzer-config", "-Xclang", "mode=shallow"]
     units: dict[str, list[str]] = {}
     for name in names:
-        units.setdefault(next(prefix for prefix in TIDY_UNITS if name.startswith(prefix)), []).append(name)
-    for members in units.values():
-        yield tidy_command(members, build)
+        units.setdefault(component(name), []).append(name)
+    for members in sorted(units.values(), key=lambda unit: -sum(map(os.path.getsize, unit))):
+        yield tidy_command(members, build, flags)
 
 
 def skipped_for_version(tool: str) -> bool:
     """A tool that is missing or broken is not skipped, so that running it fails."""
     output = subprocess.run([tool, "--version"], capture_output=True, text=True).stdout if shutil.which(tool) else ""
     version = re.search(r"version (\d+)\.", output)
-    if not version or version[1] == LLVM_VERSION:
+    if not version or version[1] == FORMAT_VERSION:
         return False
-    print(f"skipped: {tool} is version {version[1]}; to lint C++, put version {LLVM_VERSION} first in PATH or use Debian 12")
+    print(f"skipped: {tool} is version {version[1]}; to check the layout, put version {FORMAT_VERSION} first in PATH or use Debian 12")
     return True
 
 
@@ -106,8 +126,10 @@ def commands(files: list[Path], build: Path) -> Iterator[list[str]]:
     cpp, python, shell = ([str(path) for path in files if language(path) == kind] for kind in ("c++", "python", "shell"))
     if cpp and not skipped_for_version("clang-format"):
         yield ["clang-format", "--dry-run", "--Werror", *cpp]
-    if cpp and not skipped_for_version("clang-tidy"):
+    if cpp and shutil.which(TIDY):
         yield from tidy_commands(cpp, build)
+    elif cpp:
+        print(f"skipped: {TIDY} is not installed; run tools/deps.sh")
     if shell:
         yield ["shellcheck", "--external-sources", *shell]
     if python:
@@ -125,24 +147,29 @@ def tidy_stamp(command: list[str]) -> Path:
     split = command.index("--")
     unit = Path(command[split - 1])
     digest = hashlib.sha256(repr(command).encode() + Path(".clang-tidy").read_bytes())
-    for part in (["clang-tidy", "--version"], ["clang", "-E", "-frewrite-includes", *command[split + 1:], str(unit)]):
+    for part in ([TIDY, "--version"], [TIDY.replace("-tidy", ""), "-E", "-frewrite-includes", *command[split + 1:], str(unit)]):
         digest.update(subprocess.run(part, stdout=subprocess.PIPE, stderr=subprocess.STDOUT).stdout)
     return unit.with_name(digest.hexdigest())
 
 
+def unit_files(command: list[str]) -> list[str]:
+    return re.findall(r'#include "(.+)"', Path(command[command.index("--") - 1]).read_text())
+
+
 def split_unit(command: list[str]) -> list[list[str]]:
-    unit = Path(command[command.index("--") - 1])
-    names = re.findall(r'#include "(.+)"', unit.read_text())
-    middle = len(names) // 2
-    return [tidy_command(half, unit.parents[1]) for half in (names[:middle], names[middle:]) if half]
+    names, split = unit_files(command), command.index("--")
+    middle, build = len(names) // 2, Path(command[split - 1]).parents[1]
+    return [tidy_command(half, build, command[split + 1:]) for half in (names[:middle], names[middle:]) if half]
 
 
 def passes(command: list[str]) -> bool:
-    tool = Path(command[0]).name
+    tool = "clang-tidy" if command[0] == TIDY else Path(command[0]).name
     try:
         stamp = tidy_stamp(command) if tool == "clang-tidy" else None
         if stamp and stamp.exists():
             return True
+        if stamp:
+            print(f"clang-tidy reads {component(unit_files(command)[0])}\n", end="", flush=True)  # one write, because threads share it
         result = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
     except FileNotFoundError as error:
         print(f"{error.filename} is not installed; run tools/deps.sh")

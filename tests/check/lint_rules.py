@@ -44,7 +44,10 @@ def check(source, real_build, root, build):
 
     (build / "ruff").symlink_to(real_build / "ruff")
     installed = set(FAULTS) if (build / "ruff/bin/ruff").exists() else set(FAULTS) - {"ruff"}
-    installed -= {tool for tool in ("clang-format", "clang-tidy") if b"version 14." not in subprocess.check_output([tool, "--version"])}
+    if b"version 14." not in subprocess.check_output(["clang-format", "--version"]):
+        installed.remove("clang-format")
+    if not shutil.which("clang-tidy-22"):
+        installed.remove("clang-tidy")
     (build / "compile_commands.json").write_text(json.dumps([{"file": "main.cpp", "command": "c++ -std=c++20 -c main.cpp"}]))
     for name in (".clang-format", ".clang-tidy", "ruff.toml"):
         shutil.copy(source / name, root)
@@ -63,6 +66,12 @@ def check(source, real_build, root, build):
     git("mv", "moved", "moved again")
     commit()
     expect_findings(set())
+
+    for edited in (["one", "two"], ["two"], []) if "clang-tidy" in installed else ():
+        for name in edited:
+            (root / f"actors/{name}").mkdir(parents=True, exist_ok=True)
+            (root / f"actors/{name}/{name}.cpp").write_text(f"int {name} = {len(edited)};\n")
+        assert sorted(re.findall(r"clang-tidy reads actors/(\w+)", expect_findings(set()))) == edited
 
     add_faults("tests")
     expect_findings(installed - {"mypy"})
