@@ -297,6 +297,7 @@ std::vector<std::string> session::addresses(const request& what) const {
 
 /// One round over all addresses that may answer.
 reply session::reach_once(const request& what, const sender& send) {
+  constexpr std::size_t most_unproven = 3;
   const bool repeatable = only_reads(what) || (honours_keys_ && what.repeatable);
   std::string why;
   const auto tell = [&why](const std::string& address, const std::string& cause) {
@@ -307,6 +308,7 @@ reply session::reach_once(const request& what, const sender& send) {
       tell(address, cause);
       continue;
     }
+    std::set<std::string> unproven;
     for (bool again = true; again;) {
       again = false;
       asked_ = address;
@@ -323,9 +325,11 @@ reply session::reach_once(const request& what, const sender& send) {
           const std::string shown = shown_;
           // An authority that the user gave is final, and so is the key behind a fingerprint. Otherwise the known
           // members may vouch for the new certificate.
-          if (!settings_.ca_file.empty() ||
-              !(accept_renewal(home_, shown) || (settings_.fingerprints.empty() && vouched_for(shown))))
+          if (!settings_.ca_file.empty() || unproven.contains(shown) || unproven.size() == most_unproven)
             throw failure{lost.what()};
+          // The evidence is for the server's current certificate, which may have replaced `shown` meanwhile.
+          if (!accept_renewal(home_, shown) && !(settings_.fingerprints.empty() && vouched_for(shown)))
+            unproven.insert(shown);
           again = true;
         } else if (refused_ && accept_renewal(address, shown_)) {
           again = true;

@@ -5,6 +5,7 @@
 
 #include <doctest/doctest.h>
 
+#include <deque>
 #include <filesystem>
 #include <map>
 #include <sstream>
@@ -22,6 +23,7 @@ struct server {
   bool heeds_keys = false; ///< says that it is holdfast
   int refuses = 0;         ///< so many connections, then it is back
   std::string own{};       ///< SHA-256 of its node's certificate, where it shows the cluster's to others
+  std::deque<std::string> earlier{}; ///< each is presented to one connection, before `certificate`
 };
 
 std::string print_of(char digit) {
@@ -77,7 +79,11 @@ public:
     if (!there.up || there.refuses-- > 0) {
       throw no_answer{"connection refused", false};
     }
-    const auto& shown = what.own_certificate && !there.own.empty() ? there.own : there.certificate;
+    auto shown = what.own_certificate && !there.own.empty() ? there.own : there.certificate;
+    if (!what.own_certificate && !there.earlier.empty()) {
+      shown = there.earlier.front();
+      there.earlier.pop_front();
+    }
     if (const auto why = says_(shown, ca_ ? there.authority : "no authority"); !why.empty()) {
       throw no_answer{why, false};
     }
@@ -203,6 +209,26 @@ TEST_CASE("members vouch for one another: behind a virtual address any of them i
   w.servers["https://b:1"].certificate = print_of('e');
   CHECK(w.cli("https://b:1", read_prefs).code == 1);
   CHECK(w.reached("https://b:1") == 0);
+}
+
+TEST_CASE("a certificate that is replaced while it is being checked is not taken for an impostor's") {
+  net_world w;
+  cluster(w);
+  CHECK(w.cli("https://v:1", read_prefs).code == 0);
+  auto& server = w.servers["https://v:1"];
+  server.earlier = {print_of('1'), print_of('2')};
+  server.certificate = print_of('c');
+  w.peers = "[" + member("https://b:1", 'b') + "," + member("https://c:1", 'c') + "]";
+  CHECK(w.cli("https://v:1", read_prefs).code == 0);
+
+  // An impostor gains nothing from changing its certificate, and cannot keep the command busy.
+  server.certificate = print_of('e');
+  for (const char digit : std::string("123456789"))
+    server.earlier.push_back(print_of(digit));
+  w.got.clear();
+  CHECK(w.cli("https://v:1", read_prefs).code == 1);
+  CHECK(w.reached("https://v:1") == 0);
+  CHECK_FALSE(server.earlier.empty());
 }
 
 TEST_CASE("a node that shows its cluster's certificate since it joined tells so under its own") {
