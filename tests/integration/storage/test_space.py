@@ -9,7 +9,7 @@ from cluster_tools import expect
 from etcd_tools import Grpc, Refusal, etcd_options, prefix, refusal
 from harness import wait_for
 from host_tools import fill, findings, mounted, wait_finding
-from input_tools import RAW, contains, equal, replace, status_of
+from input_tools import RAW, equal, replace, status_of
 from pair_tools import metric, options, start_pair
 from recovery_tools import Operator
 from space_tools import MIB, create_until_refused, peak_grows_less, put_key, space
@@ -99,7 +99,7 @@ def test_full_memory(place, holdfast):
     names = create_until_refused(client, 500_000) + create_until_refused(client, 5000)
     wait_finding(operator, node, "space-low")
     wait_for(lambda: "holdfast profiles destroy" in " ".join(operator.run(node, "status")[1].split()), 10, "the advice")
-    contains(operator.run(node, "status")[1], "of 16M (profiles 16M)")
+    wait_for(lambda: "of 16M (profiles 16M)" in operator.run(node, "status")[1], 10, "the last writes to be counted")
     equal(metric(node, "holdfast_data_limit_bytes"), 16 * MIB)
     equal(put_key(client, "large", bytes(20_000)), 507)
     equal(refusal(etcd.put, b"large", bytes(20_000)).args, (8, "etcdserver: mvcc: database space exceeded"))
