@@ -146,7 +146,9 @@ def tidy_stamp(command: list[str]) -> Path:
     """The file that records a clean clang-tidy run. Its name covers everything that the result depends on."""
     split = command.index("--")
     unit = Path(command[split - 1])
-    digest = hashlib.sha256(repr(command).encode() + Path(".clang-tidy").read_bytes())
+    # Include paths change with every new target. Their effect is part of the preprocessed text.
+    options = sorted(word for word in command if not word.startswith("-I"))
+    digest = hashlib.sha256(repr(options).encode() + Path(".clang-tidy").read_bytes())
     for part in ([TIDY, "--version"], [TIDY.replace("-tidy", ""), "-E", "-frewrite-includes", *command[split + 1:], str(unit)]):
         digest.update(subprocess.run(part, stdout=subprocess.PIPE, stderr=subprocess.STDOUT).stdout)
     return unit.with_name(digest.hexdigest())

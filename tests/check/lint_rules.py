@@ -71,6 +71,7 @@ def check(source, real_build, root, build):
         for name in edited:
             (root / f"actors/{name}").mkdir(parents=True, exist_ok=True)
             (root / f"actors/{name}/{name}.cpp").write_text(f"int {name} = {len(edited)};\n")
+        (build / "compile_commands.json").write_text(json.dumps([{"command": f"c++ -std=c++20 -Itarget{len(edited)} -c main.cpp"}]))
         assert sorted(re.findall(r"clang-tidy reads actors/(\w+)", expect_findings(set()))) == edited
 
     add_faults("tests")
