@@ -5,6 +5,7 @@ Exit 0 when every arrow points the allowed way, 1 with one line per offence othe
 `--self-test` plants an offence of every kind in a temporary tree and requires each to be reported.
 """
 import graphlib
+import os
 import pathlib
 import re
 import sys
@@ -28,15 +29,14 @@ GENERIC_API = r"actors/api/(?!rebar/)|actors/serving/|subprojects/objects/(?!tes
 CAF_INTERFACE = ("actor actor_addr actor_cast actor_config actor_id actor_system anon_send anon_send_exit atom atom_constant detached "
                  "down_msg error event_based_actor exit_msg exit_reason hidden infinite make_error monitored reacts_to replies_to sec "
                  "send_as tick_atom typed_actor typed_response_promise").split()
-CAF_INTERNALS = (rf"\bcaf::(?!({'|'.join(CAF_INTERFACE)})\b)|<caf/(?!(all|send)\.hpp)"
-                 r"|\b(ctrl|mailbox|current_mailbox_element|cancel_request_timeout)\(")
+CAF_INTERNALS = (rf"\bcaf::(?!({'|'.join(CAF_INTERFACE)})\b)|\bcaf/(?!(all|send)\.hpp)"
+                 r"|\bnamespace caf\b|\b(ctrl|mailbox|current_mailbox_element|cancel_request_timeout)\(")
 # Files, what their code must not contain, and the rule.
 FORBIDDEN = [
     (r"messages/.*\.cpp", r"\S", "messages/ holds only headers"),
     (r"messages/", r"std::(mutex|atomic)|rapidjson|\bunsigned status|std::string (json|body|verb)\b", "payloads are typed and immutable"),
     (r"actors/(?!runtime/)|tools/holdfastd/", r"actor_cast<(?!caf::)", "a cast bypasses the check of the interface"),
-    (r"(actors/(?!runtime/)|messages/|net/|tools/)", CAF_INTERNALS, "only actors/runtime may use CAF's internals"),
-    (r"tools/(holdfast|client|runner|backup|console)/", r'#\s*include\s*"\.\./', "include by the path from the root, which this check follows"),
+    (r"(actors/(?!runtime/)|messages/|net/|tools/)", CAF_INTERNALS, "only actors/runtime may use more of CAF than CAF_INTERFACE lists"),
     (r"actors/(?!runtime/)", r"\bco_spawn\b", "start coroutines with runtime::spawn"),
     (r"actors/(api|boot|etcd|serving|cluster|transfer|standby|rotation|health)/", r"steady_timer|chrono::steady_clock::now", "use the runtime's clock"),
     (GENERIC_API, r'["/]rebar/|kind_fields|"(machines|jobs|bootenvs|stages|workflows|tasks|templates|profiles|subnets|reservations'
@@ -107,6 +107,15 @@ def allowed_in_api(source, dest):
     return source == dest or source == "" or api_level(dest) < api_level(source)
 
 
+def from_root(root, path, name):
+    """The compiler also looks for a quoted include beside the file, and in the folder of its meson.build."""
+    for base in (os.path.dirname(path), owner(path)):
+        candidate = os.path.normpath(f"{base}/{name}")
+        if (root / candidate).is_file():
+            return candidate
+    return name
+
+
 def cli_folder(path):
     """The folder of the CLI that a path is in; files beside the folders count as one. None elsewhere."""
     parts = path.split("/")[:-1]
@@ -131,7 +140,7 @@ def offences(root):
     cli_includes = {}
     for path in sorted(root.rglob("*")):
         rel = path.relative_to(root).as_posix()
-        if path.suffix not in (".hpp", ".cpp") or rel.startswith("build") or "/build" in rel:
+        if path.suffix not in (".hpp", ".cpp") or any(part.startswith("build") for part in rel.split("/")[:-1]):
             continue
         source = owner(rel)
         folder = api_folder(rel)
@@ -145,7 +154,7 @@ def offences(root):
             match = INCLUDE.match(line)
             if not match:
                 continue
-            quote, name = match.groups()
+            name = from_root(root, rel, match[2]) if match[1] == '"' else match[2]
             if source.startswith("subprojects/") and CAF_OR_ASIO.match(name):
                 found.append(f"{rel}:{number}: a subproject includes {name}")
             dest = target(name, root)
@@ -189,9 +198,11 @@ def self_test():
         "tools/console/a.cpp": '#include "tools/runner/x.hpp"',
         "tools/client/a.cpp": '#include "tools/console/x.hpp"',
         "tools/holdfast/commands/a.cpp": '#include "tools/holdfast/keys/x.hpp"',
-        "tools/holdfast/keys/a.cpp": '#include "tools/holdfast/services/x.hpp"',
+        "tools/holdfast/keys/a.cpp": '#include "services/a.cpp"',
         "tools/holdfast/services/a.cpp": '#include "tools/holdfast/commands/x.hpp"',
-        "tools/holdfast/input/a.cpp": '#include "../commands/x.hpp"',
+        "actors/vip/relative.cpp": '#include "../cluster/cast.cpp"',
+        "actors/vip/build_frame.cpp": '#include "actors/cluster/x.hpp"',
+        "actors/vip/names.cpp": "using namespace caf;",
         "messages/codec.cpp": "int x;",
         "messages/reply.hpp": "std::string json;",
         "actors/api/routes.cpp": '#include "actors/api/rebar/x.hpp"',
