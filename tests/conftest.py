@@ -180,7 +180,7 @@ def cli(place, holdfast):
 @pytest.fixture
 def node(place):
     """A standalone node that serves."""
-    return place.node().start()
+    return place.node("standalone").start()  # `cluster` has the default name
 
 
 @pytest.fixture

@@ -57,9 +57,16 @@ def suite_markers(case: Markers) -> tuple[str, ...]:
     return tuple(marker for marker in SUITE_MARKERS if marker in case)
 
 
+def time_limit(name: str, case: Markers) -> int:
+    match case.get("time_limit", [ast.Constant(TIMEOUT)]):
+        case [ast.Constant(value=int(seconds))]:
+            return seconds
+    sys.exit(f"test_discovery.py: in the test {name}, time_limit needs a literal number of seconds, because the file is not imported")
+
+
 def test_of(name: str, cases: list[Markers], *arguments: str) -> Test:
     suites = suite_markers(cases[0])
-    timeout = max(ast.literal_eval(case["time_limit"][0]) if "time_limit" in case else TIMEOUT for case in cases)
+    timeout = max(time_limit(name, case) for case in cases)
     return Test(name, [*(() if "chaos" in suites else ("integration",)), *suites], timeout, list(arguments))
 
 
