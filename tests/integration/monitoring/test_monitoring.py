@@ -91,15 +91,18 @@ def test_logs(watched):
 def test_metrics(watched):
     active = watched.cluster.active()
     passive = next(node for node in watched.cluster.nodes if node is not active)
-    before = watched.metrics(active), watched.metrics(passive)
+    before = {node: watched.metrics(node) for node in watched.cluster.nodes}
     for number in range(5):
         watched.cluster.put(passive, f"counted-{number}", "x")
 
-    def grown(name, which):
-        return watched.metrics((active, passive)[which])[name] - before[which][name]
-    wait_for(lambda: grown('holdfast_request_seconds_count{kind="write"}', 0) == 5, 20, "five writes on the active")
-    wait_for(lambda: grown('holdfast_request_seconds_bucket{kind="forwarded",le="+Inf"}', 1) == 5, 20, "five passed on")
-    expect(grown("holdfast_wal_sync_seconds_count", 0) >= 5, "each write had its sync")
+    def grown(name, node):
+        return watched.metrics(node)[name] - before[node][name]
+    wait_for(lambda: grown('holdfast_request_seconds_count{kind="write"}', active) == 5, 20, "five writes on the active")
+    wait_for(lambda: grown('holdfast_request_seconds_bucket{kind="forwarded",le="+Inf"}', passive) == 5, 20, "five passed on")
+    # Any two members commit a write. The third, which can be the active one, may cover several writes with one later sync.
+    syncs = "holdfast_wal_sync_seconds_count"
+    expect(sum(grown(syncs, node) for node in before) >= 2 * 5, "each write had its own sync on two members")
+    wait_for(lambda: all(grown(syncs, node) > 0 for node in before), 20, "a sync on every member")
     seen = watched.metrics(active)
     for name in ("process_cpu_seconds_total", "process_resident_memory_bytes", "process_open_fds", "process_max_fds",
                  "process_start_time_seconds", "holdfast_consensus_has_leader", "holdfast_consensus_elections_total",
