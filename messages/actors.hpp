@@ -9,6 +9,7 @@
 #include "store/transaction.hpp"
 
 #include <caf/all.hpp>
+#include <raft/output.hpp>
 
 #include <chrono>
 #include <map>
@@ -81,7 +82,8 @@ struct consensus_status {
   std::uint64_t applied_index = 0;
   std::uint64_t durable_index = 0;
   std::uint64_t last_index = 0;
-  std::string role; ///< leader, follower, candidate, learner, recovering, removed
+  std::optional<raft::role> raft_role{}; ///< nothing while the log is being read
+  std::string role; ///< the name of `raft_role`, or "starting"; for output only
   std::vector<std::string> members;
   std::size_t voters = 0;
   bool joint = false; ///< the members are changing: those before and those after are all in `members`
@@ -102,6 +104,14 @@ struct consensus_status {
   std::vector<std::string> successors;    ///< raft ids of those that could take over at once, the best first
   std::vector<service_status> services{}; ///< of this host
   std::vector<part_fault> faults{};       ///< of this member: own.faults with their reasons
+
+  /// This node's activation is applied and its lease is valid. Reports use node_status instead.
+  [[nodiscard]] bool holds_activation() const { return !active_id.empty() && active_id == node_id; }
+  [[nodiscard]] bool leads() const { return !leader_id.empty() && leader_id == node_id; }
+  void set_role(raft::role next) {
+    raft_role = next;
+    role = to_string(next);
+  }
 };
 
 /// One row of `GET /api/v3/system/actors` (architecture §9).

@@ -97,6 +97,9 @@ struct role_info {
   std::uint64_t slowest_match = 0;
   bool snapshot_being_sent = false;
   bool deletions_only = false; ///< this leader or a majority is low on disk space
+
+  /// Unlike consensus_status::holds_activation(), it does not depend on the lease.
+  [[nodiscard]] bool holds_activation() const { return !active.is_nil() && active == self; }
 };
 
 inline constexpr std::string_view low_space_refusal =

@@ -46,7 +46,7 @@ msg::consensus_status with_members(msg::consensus_status status, const msg::clus
   std::ranges::for_each(status.members, translate);
   status.node_id = own_id;
   if (cluster.removed)
-    status.role = "removed";
+    status.set_role(raft::role::removed);
   status.backup_bytes = cluster.backup_bytes;
   return status;
 }

@@ -93,7 +93,7 @@ bool format_gate::all_upgraded() const {
 }
 
 bool format_gate::is_due() const {
-  const bool active = !known_.role.active.is_nil() && known_.role.active == known_.role.self;
+  const bool active = known_.role.holds_activation();
   return active && !noting_ && !known_.closed && known_.has_members() && known_.records().global &&
          all_upgraded() != (known_.records().global->upgraded_ms != 0);
 }

@@ -60,11 +60,11 @@ awaitable<msg::cluster_answer> hand_over::transfer(std::string to, bool dry_run)
   if (!known_.state->consensus_enabled)
     co_return refused(outcome::conflict,
                       "This node is not in a cluster: there is no member to transfer the role to");
-  if (dry_run && raw.active_id != raw.node_id)
+  if (dry_run && !raw.holds_activation())
     co_return refused(outcome::conflict, "The active role is moving already: see holdfast ha active");
   const msg::hand_over_role call{to};
   const auto allowance = slow_disk_allowance(raw);
-  if (raw.active_id.empty() || raw.active_id != raw.node_id)
+  if (!raw.holds_activation())
     co_return require_successor(co_await others_.relay(call, transfer_relay_wait + 2 * allowance), to);
   const auto could_follow = [&raw](const auto& one) {
     return !one.second.observer && one.second.raft_id != raw.node_id;
@@ -102,7 +102,7 @@ awaitable<msg::cluster_answer> hand_over::transfer(std::string to, bool dry_run)
   const auto deadline = runtime::clock::now() + activation_wait;
   auto after = co_await node_.status();
   while (runtime::clock::now() < deadline && !known_.closed &&
-         (after.active_id.empty() || after.active_id == raw.node_id)) {
+         (after.active_id.empty() || after.holds_activation())) {
     co_await runtime::sleep_for(5ms);
     after = co_await node_.status();
   }
@@ -110,7 +110,7 @@ awaitable<msg::cluster_answer> hand_over::transfer(std::string to, bool dry_run)
     co_return refused(outcome::unknown, "Leadership was transferred, but no node became active within " +
                                             std::to_string(activation_wait.count()) +
                                             " s: see ha active and ha doctor");
-  if (after.active_id == raw.node_id)
+  if (after.holds_activation())
     co_return refused(outcome::conflict, "Leadership was not transferred: the successor did not take over, and " +
                                              config_.name + " is active again: see holdfast status, then repeat the command");
   co_return require_successor(msg::cluster_answer::of(known_.to_consensus_id(after.active_id)), to);
@@ -124,7 +124,7 @@ awaitable<msg::cluster_answer> hand_over::fail_over_safe(std::chrono::millisecon
   const auto deadline = runtime::clock::now() + wait;
   bool safe = false;
   auto raw = co_await node_.status();
-  if (raw.active_id != raw.node_id && !raw.active_id.empty()) {
+  if (!raw.holds_activation() && !raw.active_id.empty()) {
     // STA-10: an active that does not answer is no reason to keep anybody waiting.
     const msg::is_fail_over_safe call{wait};
     const auto told = co_await others_.relay(call, wait + safe_margin);

@@ -36,7 +36,7 @@ awaitable<msg::cluster_answer> cluster::from_member(msg::member_call call) {
   const bool was_adding = question != nullptr && admission_.is_adding(question->raft_id);
   auto status = needs_active ? node_.status_for_command() : node_.status();
   const auto raw = co_await std::move(status);
-  const bool active = !raw.active_id.empty() && raw.active_id == raw.node_id;
+  const bool active = raw.holds_activation();
   const auto is_member = [&raw](const std::string& id) { return std::ranges::count(raw.members, id) > 0; };
   if (question != nullptr) {
     const auto& id = question->raft_id;

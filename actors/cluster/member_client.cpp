@@ -65,7 +65,7 @@ awaitable<msg::cluster_answer> member_client::relay_to_active(const msg::member_
                                                               std::chrono::milliseconds limit) {
   const auto raw = co_await node_.status();
   const auto* active = known_.records().by_raft_id(raw.active_id);
-  if (active == nullptr || raw.active_id == raw.node_id)
+  if (active == nullptr || raw.holds_activation())
     co_return refused(outcome::unavailable, "The cluster has no active node now: try again in a moment");
   const auto where = *active;
   co_return co_await ask(where, call, limit);

@@ -47,7 +47,7 @@ awaitable<msg::consensus_status> own_node::status_for_command() {
   const auto deadline = runtime::clock::now() + lease_wait;
   for (;;) {
     auto seen = co_await status();
-    const bool leads = !seen.leader_id.empty() && seen.leader_id == seen.node_id;
+    const bool leads = seen.leads();
     if (!leads || !seen.active_id.empty() || known_.closed || runtime::clock::now() >= deadline)
       co_return seen;
     co_await runtime::sleep_for(20ms);

@@ -48,7 +48,7 @@ void routing::show() {
   if (!known_.role.active.is_nil() && !now->removed) {
     now->active_raft = to_string(known_.role.active);
     now->active_id = known_.to_consensus_id(now->active_raft);
-    now->active = known_.role.active == known_.role.self && known_.role.role == raft::role::leader;
+    now->active = known_.role.holds_activation() && known_.role.role == raft::role::leader;
     now->active_silent = known_.role.leader_silent && known_.role.active == known_.role.leader;
     if (const auto* record = known_.records().by_raft_id(now->active_raft))
       now->active_url = record->api_url;

@@ -48,7 +48,7 @@ msg::consensus_status consensus_impl::status() const {
   status.applied_index = state.applied.value;
   status.durable_index = state.durable.value;
   status.last_index = state.last.value;
-  status.role = to_string(state.what);
+  status.set_role(state.what);
   for (const auto& member : core_->members().members) {
     status.members.push_back(to_string(member.id));
     status.voters += member.voter ? 1 : 0;

@@ -113,7 +113,7 @@ void add_digests(const msg::consensus_status& status, msg::member_health& out) {
 std::string write_refusal_of(const health_inputs& from, const msg::consensus_status& status) {
   if (from.forming)
     return "this node has not joined its cluster yet";
-  if (status.leader_id.empty() || status.leader_id != status.node_id)
+  if (!status.leads())
     return status.write_refusal;
   for (const auto actor : {part::api, part::replay}) {
     if (is_halted(from, actor))

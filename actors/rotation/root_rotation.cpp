@@ -91,8 +91,8 @@ awaitable<void> root_rotation::look() {
 awaitable<bool> root_rotation::read_facts() {
   const auto status = co_await config_.ask->ask(config_.consensus, status_limit, msg::status_atom::value);
   self_ = status ? status.value->node_id : std::string();
-  active_ = !self_.empty() && status.value->active_id == self_;
-  leads_ = !self_.empty() && status.value->leader_id == self_;
+  active_ = status && status.value->holds_activation();
+  leads_ = status && status.value->leads();
   const auto read =
       co_await config_.ask->ask(config_.replay, status_limit, msg::read_atom::value, msg::consistency::local);
   if (!read || !read.value->view)

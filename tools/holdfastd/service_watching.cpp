@@ -145,7 +145,7 @@ boost::asio::awaitable<void> service::await_logins() {
     facts.role = serving_.role();
     facts.phase = serving_.store->phase();
     const auto& status = facts.status;
-    const bool loaded = status && status->role != "starting";
+    const bool loaded = status && status->raft_role;
     if (depends_on_others && loaded && std::exchange(applied, status->applied_index) == status->applied_index)
       patience -= 20ms;
     if (api::is_ready(facts) || patience <= 0ms) {

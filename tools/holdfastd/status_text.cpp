@@ -7,11 +7,11 @@ namespace holdfast::daemon {
 namespace {
 
 std::string member_status_text(const msg::consensus_status& status) {
-  if (status.role == "removed")
+  if (status.raft_role == raft::role::removed)
     return "removed from its cluster";
   const auto own = std::ranges::find(status.rows, status.node_id, &msg::member_row::consensus_id);
   const std::string role = status.active_id.empty()                    ? "no member is active"
-                           : status.active_id == status.node_id        ? "active"
+                           : status.holds_activation()        ? "active"
                            : own != status.rows.end() && own->observer ? "observer"
                                                                        : "passive";
   const auto linked = static_cast<std::size_t>(

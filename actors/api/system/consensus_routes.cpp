@@ -381,7 +381,7 @@ awaitable<net::http_response> switch_role(request_context& ctx, system_services&
   const bool to_passive = ctx.path.ends_with("passive");
   if (consensus) {
     const auto status = co_await status_of(with);
-    const bool active = !status.active_id.empty() && status.active_id == status.node_id;
+    const bool active = status.holds_activation();
     if (to_passive && active)
       co_return co_await post_transfer(ctx, with);
     if (!to_passive) {

@@ -45,8 +45,8 @@ void write_actors(text_writer& out, const std::vector<msg::actor_row>& rows) {
 }
 
 void write_consensus(text_writer& out, const msg::consensus_status& status) {
-  const bool leader = !status.leader_id.empty() && status.leader_id == status.node_id;
-  const bool active = !status.active_id.empty() && status.active_id == status.node_id;
+  const bool leader = status.leads();
+  const bool active = status.holds_activation();
   out.single("holdfast_consensus_term", "gauge", "Current term.", status.term);
   out.single("holdfast_consensus_last_index", "gauge", "Last log index.", status.last_index);
   out.single("holdfast_consensus_durable_index", "gauge", "Last index on this node's disk.",

@@ -111,7 +111,7 @@ struct passive_state {
 /// How far each passive node is behind. Only the active node knows (contract §7.1).
 std::vector<passive_state> passives_of(const msg::ha_state& state, const msg::consensus_status& status,
                                        const msg::standby_status* pair) {
-  const bool active = !status.active_id.empty() && status.active_id == status.node_id;
+  const bool active = status.holds_activation();
   std::vector<passive_state> out;
   if (pair != nullptr) {
     for (const auto& row : pair->streams) {
@@ -167,11 +167,11 @@ void write_vip(const field_writer& map, const msg::ha_state& state, const msg::c
 
 /// This node's own state: whether it hears a leader, and how much of the log it has applied.
 std::string_view status_word(const msg::consensus_status& status) {
-  if (!status.active_id.empty() && status.active_id == status.node_id)
+  if (status.holds_activation())
     return "Up";
   if (status.leader_id.empty())
     return "Connecting";
-  const bool settled = status.role == "follower" || status.role == "leader";
+  const bool settled = status.raft_role == raft::role::follower || status.raft_role == raft::role::leader;
   return settled && status.applied_index + in_step >= status.commit_index ? "In-Sync" : "Syncing";
 }
 
@@ -202,7 +202,7 @@ std::string info_json(const node_facts& facts, const msg::ha_state& state,
                       const msg::object_view* view, const std::optional<msg::license_facts>& license,
                       const msg::standby_status* pair) {
   const bool follows = pair != nullptr && pair->role != msg::standby_role::active;
-  const bool active = !follows && !status.active_id.empty() && status.active_id == status.node_id;
+  const bool active = !follows && status.holds_activation();
   const bool alone = active && pair == nullptr && !state.consensus_enabled;
   auto errors = warnings_of(state, status);
   if (active && license && !license->warning.empty())

@@ -38,7 +38,7 @@ awaitable<net::http_response> get_actor(request_context& ctx, system_services& w
 
 /// True when this node is the active one, and the others have no majority without it or no candidate.
 bool nobody_could_take_over(const msg::consensus_status& status) {
-  if (status.active_id != status.node_id)
+  if (!status.holds_activation())
     return false;
   const auto answers = [&](const msg::member_row& row) {
     return row.consensus_id != status.node_id && !row.learner && !row.offline;

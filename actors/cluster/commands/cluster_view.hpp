@@ -20,9 +20,7 @@ struct cluster_view {
   std::set<std::string> linked; ///< raft ids of the members with a link to this one
   std::uint64_t now_ms = 0;     ///< since the Unix epoch
 
-  [[nodiscard]] bool is_active() const {
-    return store != nullptr && !status.active_id.empty() && status.active_id == status.node_id;
-  }
+  [[nodiscard]] bool is_active() const { return store != nullptr && status.holds_activation(); }
   /// Consensus refuses a further change meanwhile.
   [[nodiscard]] bool members_are_changing() const {
     return members.joint || members.index > status.commit_index;

@@ -13,7 +13,7 @@ using namespace std::chrono_literals;
 awaitable<cluster_view> command_runner::read(msg::consistency how) {
   cluster_view out;
   out.status = co_await node_.status_for_command();
-  const bool active = !out.status.active_id.empty() && out.status.active_id == out.status.node_id;
+  const bool active = out.status.holds_activation();
   const auto links = co_await config_.ask->ask(config_.links, 500ms, msg::status_atom::value);
   for (const auto& row : links ? *links.value : std::vector<msg::link_row>()) {
     if (row.up)

@@ -286,7 +286,7 @@ awaitable<msg::cluster_answer> admission::add(const candidate& who, const reserv
       {std::string(msg::cluster_prefix), msg::member_key(who.record.consensus_id), to_json(who.record)});
   const auto written = co_await node_.write(std::move(tx));
   const auto after = co_await node_.status();
-  const bool still_active = !after.active_id.empty() && after.active_id == after.node_id;
+  const bool still_active = after.holds_activation();
   const bool lost =
       written.status != msg::write_status::applied && written.status != msg::write_status::unknown;
   if (lost && still_active) { // another one's active lets the newcomer write its record by itself

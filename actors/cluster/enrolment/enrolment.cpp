@@ -299,9 +299,7 @@ awaitable<enrolment::membership> enrolment::ask_membership() {
   const auto self = known_.own_raft_id();
   const auto members = known_.members();
   const bool alone = members.members.size() == 1 && members.members.front().id == members.self;
-  if ((alone && !known_.copied) ||
-      (!known_.role.active.is_nil() &&
-       known_.role.active == known_.role.self)) // a majority stands behind the active
+  if ((alone && !known_.copied) || known_.role.holds_activation()) // a majority stands behind the active
     co_return membership::member;
   const msg::member_request request = msg::get_membership{self};
   const auto known = known_.records().members;
@@ -324,7 +322,7 @@ awaitable<enrolment::membership> enrolment::ask_membership() {
 /// One transaction makes the cluster; what follows it is completed by the next start if this one ends here.
 awaitable<msg::cluster_answer> enrolment::found(msg::ha_state posted) {
   const auto before = co_await node_.status_for_command();
-  if (before.active_id.empty() || before.active_id != before.node_id || !known_.has_members())
+  if (!before.holds_activation() || !known_.has_members())
     co_return refused(outcome::unavailable, "This node does not serve writes yet: try again in a moment");
   auto allowed = co_await entitlement_.allowed(posted.ha_id, std::nullopt); // LIC-02
   if (!allowed.ok())

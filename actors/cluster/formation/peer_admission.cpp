@@ -41,8 +41,7 @@ void report_header_as_secret(const std::string& file) {
 } // namespace
 
 bool peer_admission::is_active() const {
-  return known_.state->consensus_enabled && !known_.is_enrolling() && !known_.role.active.is_nil() &&
-         known_.role.active == known_.role.self;
+  return known_.state->consensus_enabled && !known_.is_enrolling() && known_.role.holds_activation();
 }
 
 awaitable<peer_admission::secret_state> peer_admission::read_secret_state(msg::consistency how) {

@@ -54,7 +54,7 @@ bool life_cycle::is_counted_in() const {
   const auto& role = known_.role;
   if (!known_.is_inside() || role.active.is_nil())
     return false;
-  return role.active == role.self || (!role.leader_silent && known_.is_linked(to_string(role.active)));
+  return role.holds_activation() || (!role.leader_silent && known_.is_linked(to_string(role.active)));
 }
 
 /// While a join runs or is undone, the files move and belong to either membership.

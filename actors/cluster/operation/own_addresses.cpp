@@ -304,7 +304,7 @@ awaitable<void> own_addresses::follow(msg::view_ptr view, const msg::consensus_s
         address = net::map_address(rules, address);
       msg::set_virt_addrs(global, addresses);
     };
-    if (status.active_id == status.node_id)
+    if (status.holds_activation())
       co_await gate_.change_global(std::move(change), "system");
   } else if (std::ranges::none_of(msg::read_cluster_facts(*view).members, has_old_url) &&
              std::ranges::none_of(known_.members().members, is_old, &msg::member_info::address)) {

@@ -76,7 +76,7 @@ awaitable<msg::cluster_answer> restarts::ask_for_turn() {
         outcome::invalid,
         "No other member can take over from " + config_.name +
             ", so writes stop or wait while it restarts. To accept that, repeat with ?force=true");
-  if (raw.active_id == raw.node_id)
+  if (raw.holds_activation())
     co_return co_await allow(raw.node_id, known_.starts);
   const msg::request_restart call{known_.starts};
   auto told = co_await others_.relay(call);

@@ -141,7 +141,7 @@ awaitable<msg::cluster_answer> node_setup::await_service() {
     const auto status = co_await node_.status();
     const auto vip = co_await config_.ask->ask(config_.vip, 1s, msg::status_atom::value);
     const bool held =
-        known_.state->load_balanced || status.active_id != status.node_id || (vip && vip.value->holding);
+        known_.state->load_balanced || !status.holds_activation() || (vip && vip.value->holding);
     const auto& global = known_.records().global;
     if (!status.active_id.empty() && held && global && !global->api_fingerprint.empty())
       co_return report_setup(known_, config_, {});

@@ -64,13 +64,12 @@ awaitable<void> cluster_certificate::keep() {
 }
 
 bool cluster_certificate::is_due(const msg::consensus_status& status) const {
-  return !status.active_id.empty() && status.active_id == status.node_id &&
-         (known_.state->consensus_enabled || ca_.is_pending());
+  return status.holds_activation() && (known_.state->consensus_enabled || ca_.is_pending());
 }
 
 awaitable<msg::view_ptr> cluster_certificate::read_as_active() {
   const auto status = co_await node_.status();
-  if (status.active_id.empty() || status.active_id != status.node_id)
+  if (!status.holds_activation())
     co_return msg::view_ptr();
   const auto read = co_await config_.ask->ask(config_.replay, certificate_read_limit, msg::read_atom::value,
                                               msg::consistency::local);

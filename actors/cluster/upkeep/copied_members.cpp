@@ -5,8 +5,9 @@
 
 namespace holdfast::cluster {
 
-bool has_vote(std::string_view role) {
-  return role == "leader" || role == "follower" || role == "pre_candidate" || role == "candidate";
+bool has_vote(std::optional<raft::role> role) {
+  using enum raft::role;
+  return role == leader || role == follower || role == pre_candidate || role == candidate;
 }
 
 bool votes_again(std::vector<voter_word> all, const std::string& self) {

@@ -3,6 +3,8 @@
 // Requirements: C-27.
 #pragma once
 
+#include <raft/output.hpp>
+
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -20,7 +22,7 @@ struct voter_word {
 };
 
 /// Whether a member in that role (raft::to_string) gives votes, one that finds nobody to elect it included.
-[[nodiscard]] bool has_vote(std::string_view role);
+[[nodiscard]] bool has_vote(std::optional<raft::role> role);
 
 /// `all`: every voting member, also `self`. As many copies vote again as a majority lacks, those with the
 /// most of the log first. Then nobody is elected without the votes of all of them, and so nobody who holds

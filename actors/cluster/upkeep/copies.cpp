@@ -25,7 +25,7 @@ awaitable<msg::cluster_answer> copies::own_copy(const msg::consensus_status& see
       co_await config_.ask->ask(config_.log_writer, digest_limit, msg::digests_atom::value, std::uint64_t{0});
   if (!digest)
     co_return refused(outcome::unavailable, "The log does not respond: " + digest.error);
-  co_return msg::cluster_answer::of(msg::copy_reply{has_vote(seen.role), known_.copied,
+  co_return msg::cluster_answer::of(msg::copy_reply{has_vote(seen.raft_role), known_.copied,
                                                     !seen.leader_id.empty(), digest.value->last_term,
                                                     digest.value->last_index});
 }
@@ -53,10 +53,10 @@ awaitable<void> copies::judge() {
     co_return;
   const auto seen = co_await node_.status(); // of this life: the copy may have been found out a moment ago
   const auto members = known_.members();
-  if (!known_.has_members() || (!has_vote(seen.role) && seen.role != "recovering"))
+  if (!known_.has_members() || (!has_vote(seen.raft_role) && seen.raft_role != raft::role::recovering))
     co_return;
   const auto now = runtime::clock::now();
-  if (has_vote(seen.role)) {
+  if (has_vote(seen.raft_role)) {
     known_.copied = false;
     msg::log_line("copy_votes_again").with("index", seen.commit_index).info();
     co_return;

@@ -33,7 +33,7 @@ void file_calls::tell() {
     out->own_ip = own->address;
   if (!known_.role.active.is_nil()) {
     out->active_raft = to_string(known_.role.active);
-    out->active = known_.role.active == known_.role.self && known_.role.role == raft::role::leader;
+    out->active = known_.role.holds_activation() && known_.role.role == raft::role::leader;
   }
   if (known_.has_members()) {
     out->joint = known_.members().joint;
@@ -76,7 +76,7 @@ boost::asio::awaitable<std::uint64_t> file_calls::handled(std::uint64_t applied)
 void file_calls::watch(const msg::object_view* view, const msg::consensus_status& seen) {
   if (view != nullptr)
     named_ = last_name_in(*view);
-  if (!known_.has_members() || seen.active_id.empty() || seen.active_id != seen.node_id) {
+  if (!known_.has_members() || !seen.holds_activation()) {
     floor_ = {}; // another one may acknowledge files meanwhile
     return;
   }

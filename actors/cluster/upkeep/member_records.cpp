@@ -108,7 +108,7 @@ awaitable<void> member_records::refresh_own(const msg::consensus_status& status)
     told_in_vain_ = 0;
     co_return;
   }
-  const bool active = !status.active_id.empty() && status.active_id == status.node_id;
+  const bool active = status.holds_activation();
   if (!active && has_foreign_key(known_, config_)) {
     note_foreign_key();
     co_return;
@@ -127,7 +127,7 @@ awaitable<void> member_records::refresh_own(const msg::consensus_status& status)
 
 awaitable<bool> member_records::announce(const msg::consensus_status& status) {
   const auto record = record_of(*known_.state, known_, config_);
-  if (!status.active_id.empty() && status.active_id == status.node_id) {
+  if (status.holds_activation()) {
     msg::transaction tx;
     tx.mutations.push_back(
         {std::string(msg::cluster_prefix), msg::member_key(record.consensus_id), to_json(record)});

@@ -52,7 +52,7 @@ awaitable<void> start_comparison::ask_the_others() {
   std::map<std::string, clock::time_point> asked;
   const auto began = clock::now();
   const bool copied = known_.copied; // then it is known, and dealt with
-  while (!known_.closed && !(known_.role.active == known_.role.self && !known_.role.active.is_nil())) {
+  while (!known_.closed && !known_.role.holds_activation()) {
     const auto links = co_await config_.ask->ask(config_.links, ask_links_limit, msg::status_atom::value);
     const auto rows = links ? *links.value : std::vector<msg::link_row>{};
     for (const auto& row : rows) {
@@ -71,7 +71,7 @@ awaitable<void> start_comparison::ask_the_others() {
         continue;
       const auto told = reply->starts;
       // One that recovers knows what it lacks, and the leader soon does.
-      const bool lacks = own.role != "recovering" && own.last_index < reply->acknowledged;
+      const bool lacks = own.raft_role != raft::role::recovering && own.last_index < reply->acknowledged;
       if (told >= known_.starts || lacks)
         co_return co_await take_later_start(std::max(told, known_.starts), !copied);
       if (reply->active) {

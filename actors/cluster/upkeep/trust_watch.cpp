@@ -151,7 +151,7 @@ awaitable<void> trust_watch::send() {
   const std::shared_ptr<void> done(nullptr, [this](void*) { sending_ = false; });
   while (!waiting_.empty() && !known_.closed) {
     const auto& role = known_.role;
-    if (!role.active.is_nil() && role.active == role.self) {
+    if (role.holds_activation()) {
       tell_watchers(waiting_.front(), known_.state->consensus_id);
       waiting_.pop_front();
       continue;

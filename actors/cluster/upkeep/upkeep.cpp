@@ -137,7 +137,7 @@ awaitable<void> upkeep::follow_with_state(msg::view_ptr view, const msg::consens
 /// The voting members but this one, kept where they can be read when the log cannot. Not while the log is
 /// being given back: then the configuration is one of long ago.
 awaitable<void> upkeep::keep_seeds(const msg::consensus_status& status) {
-  if (!known_.has_members() || (status.role != "leader" && status.role != "follower"))
+  if (!known_.has_members() || (status.raft_role != raft::role::leader && status.raft_role != raft::role::follower))
     co_return;
   bool inside = known_.members().removed; // else the log does not reach to where this node became a member
   std::vector<join_member> others;
@@ -198,7 +198,7 @@ msg::ha_state upkeep::derived_state(const msg::consensus_status& status) const {
     if (next.consensus_addr.empty())
       next.consensus_addr = own->second.consensus_addr;
   }
-  next.passive = status.active_id.empty() || status.active_id != status.node_id; // CON-07
+  next.passive = !status.holds_activation(); // CON-07
   const auto* to_join = known_.active_record(status);                            // HST-16, D-05
   next.consensus_join = to_join != nullptr ? to_join->api_url : std::string();
   return next;

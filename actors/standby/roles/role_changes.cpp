@@ -449,7 +449,7 @@ awaitable<std::string> role_keeper::lead() {
   while (!facts_.closed && !leads && runtime::clock::now() < until) {
     co_await rest(between_role_looks);
     const auto head = co_await config_.ask->ask(config_.head, answers_limit, msg::status_atom::value);
-    leads = head && head.value->role == "leader" && head.value->active_id == head.value->node_id;
+    leads = head && head.value->holds_activation();
   }
   if (!leads)
     co_return "This node could not take over the replicated log: see the daemon's log";

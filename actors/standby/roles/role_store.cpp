@@ -24,9 +24,9 @@ constexpr auto record_answer_limit = 2s;
 
 /// `before` holds on while consensus is being started again and elects itself.
 bool has_only_vote(const msg::consensus_status& now, bool before) {
-  if (now.role == "leader")
+  if (now.raft_role == raft::role::leader)
     return now.voters <= 1;
-  const bool about_to_lead = now.role == "starting" || (now.voters == 1 && now.role != "learner");
+  const bool about_to_lead = !now.raft_role || (now.voters == 1 && now.raft_role != raft::role::learner);
   return before && about_to_lead;
 }
 
@@ -76,7 +76,7 @@ awaitable<void> role_keeper::read_records() {
   const auto read = co_await config_.ask->ask(config_.replay, record_answer_limit, msg::read_atom::value,
                                               msg::consistency::local);
   const auto head = co_await config_.ask->ask(config_.head, record_answer_limit, msg::status_atom::value);
-  held->head_follows = head && head.value->role == "follower";
+  held->head_follows = head && head.value->raft_role == raft::role::follower;
   if (head)
     held->only_vote = has_only_vote(*head.value, held->only_vote);
   if (!read || !read.value->view || facts_.closed)
@@ -84,7 +84,7 @@ awaitable<void> role_keeper::read_records() {
   const auto& view = *read.value->view;
   // An active node that was started finds what took effect in its last life by and by.
   const auto ceiling = config_.gate->ceiling();
-  held->records_whole = head && head.value->role == "leader" &&
+  held->records_whole = head && head.value->raft_role == raft::role::leader &&
                         (ceiling == msg::apply_gate::open || view.applied_index() >= ceiling);
   const auto fence = view.get(msg::cluster_prefix, msg::fence_key);
   facts_.fence = fence ? msg::parse_fence(fence->json).value_or(msg::fence_record{}) : msg::fence_record{};

@@ -460,7 +460,7 @@ void sink_impl::tell_role() {
 
 msg::consensus_status sink_impl::status() const {
   msg::consensus_status out;
-  out.role = "follower";
+  out.set_role(raft::role::follower);
   out.applied_index = applied_;
   out.services = services_;
   out.faults = actor_faults_;

@@ -78,8 +78,10 @@ TEST_CASE("whoever can be elected afterwards holds the most of all members") {
 }
 
 TEST_CASE("who campaigns in vain has a vote: the others need to know that it is there again") {
-  for (const char* role : {"leader", "follower", "pre_candidate", "candidate"})
+  using enum holdfast::raft::role;
+  for (const auto role : {leader, follower, pre_candidate, candidate})
     CHECK(has_vote(role));
-  for (const char* role : {"learner", "recovering", "removed", "starting", ""})
+  for (const auto role : {learner, recovering, removed})
     CHECK_FALSE(has_vote(role));
+  CHECK_FALSE(has_vote(std::nullopt));
 }

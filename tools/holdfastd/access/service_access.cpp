@@ -114,7 +114,7 @@ service::read_added_names(std::optional<std::uint64_t>& log_end) {
     co_return std::vector<std::string>();
   if (!log_end) {
     const auto status = co_await node_client_->status();
-    if (!status || status->role == "starting")
+    if (!status || !status->raft_role)
       co_return std::nullopt;
     log_end = status->last_index;
   }
