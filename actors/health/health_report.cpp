@@ -111,7 +111,7 @@ void add_digests(const msg::consensus_status& status, msg::member_health& out) {
 /// Consensus derives its refusal from the duties, which lag behind a suspension. It also does not know whether
 /// `cluster` told the API about the role before it went down.
 std::string write_refusal_of(const health_inputs& from, const msg::consensus_status& status) {
-  if (from.forming)
+  if (from.node.role == msg::node_role::forming)
     return "this node has not joined its cluster yet";
   if (!status.leads())
     return status.write_refusal;
@@ -120,7 +120,7 @@ std::string write_refusal_of(const health_inputs& from, const msg::consensus_sta
       return "the actor " + std::string(msg::duty_table::row(actor).name) + " of the active member is " +
              state_of(from, actor);
   }
-  if (cluster_is_down(from) && !from.routes_to_self)
+  if (cluster_is_down(from) && from.node.role == msg::node_role::passive)
     return "the actor cluster of the active member is down, so its API does not accept writes";
   // Followers count as replicating until a write has waited for them.
   const auto without_log = std::ranges::count_if(from.cluster->health.members, [&status](const auto& member) {
@@ -138,7 +138,7 @@ msg::consensus_health consensus_report(const health_inputs& from, const msg::con
   msg::consensus_health out{.role = status.role,
                             .term = status.term,
                             .leader_id = consensus_id_of(from, status.leader_id),
-                            .active_id = from.fenced ? "" : consensus_id_of(from, status.active_id),
+                            .active_id = consensus_id_of(from, from.node.active_id),
                             .voters = status.voters,
                             .failure_tolerance = status.failure_tolerance,
                             .commit_index = status.commit_index,

@@ -5,6 +5,7 @@
 #include "messages/files.hpp"
 #include "messages/installed_program.hpp"
 #include "messages/log_digest.hpp"
+#include "messages/node_status.hpp"
 #include "messages/vip.hpp"
 #include "store/ha_state.hpp"
 #include "store/member_health.hpp"
@@ -17,9 +18,7 @@ struct health_inputs {
   msg::ha_state_ptr state;           ///< never null
   msg::cluster_snapshot_ptr cluster; ///< never null; outdated while `cluster` is down
   bool paired = false;
-  bool fenced = false;         ///< a node of a pair leads its own log even while it may not serve
-  bool routes_to_self = false; ///< the API executes writes here instead of forwarding them
-  bool forming = false;        ///< see msg::routing_view
+  msg::node_status node; ///< derived from `consensus`
   std::optional<msg::consensus_status> consensus;
   std::optional<msg::log_digest> log;
   std::int64_t log_response_us = 0;

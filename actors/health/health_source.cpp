@@ -24,10 +24,7 @@ void health_source::add_published(health_inputs& into) const {
   into.state = ha_state->get();
   into.cluster = cluster->get();
   into.paired = is_paired();
-  into.fenced = into.paired && !place->get()->serves;
-  const auto& view = routing->get();
-  into.routes_to_self = !view || !view->clustered || view->active;
-  into.forming = view && view->forming;
+  into.node = node_status(into.consensus);
 }
 
 boost::asio::awaitable<msg::member_health> health_source::report() const {

@@ -8,7 +8,6 @@
 #include "actors/runtime/published.hpp"
 #include "actors/runtime/shared/state_verdict.hpp"
 #include "actors/runtime/watched_value.hpp"
-#include "messages/routing_view.hpp"
 #include "messages/standby.hpp"
 
 #include <functional>
@@ -27,10 +26,10 @@ struct health_source {
   // Published by other actors.
   std::shared_ptr<const runtime::published<msg::ha_state_ptr>> ha_state;
   std::shared_ptr<const runtime::published<msg::cluster_snapshot_ptr>> cluster;
-  std::shared_ptr<const runtime::watched_value<msg::routing_view_ptr>> routing;
   std::shared_ptr<const runtime::watched_value<msg::standby_place_ptr>> place;
   msg::state_verdict_ptr verdict;
 
+  std::function<msg::node_status(const std::optional<msg::consensus_status>&)> node_status;
   std::function<msg::installed_program()> installed;
   raft::limits limits;
   bool supervised = false;

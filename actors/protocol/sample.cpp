@@ -59,10 +59,6 @@ struct interval {
   }
 };
 
-bool is_active(const msg::member_health& health) {
-  return !health.consensus.active_id.empty() && health.consensus.active_id == health.consensus_id;
-}
-
 std::uint64_t behind_commit(const msg::member_health& health) {
   return gained(health.consensus.applied_index, health.consensus.commit_index);
 }
@@ -74,7 +70,7 @@ std::string node_json(const msg::member_health& health, const interval& span) {
   const auto role = health.consensus.role;
   return msg::json_object()
       .text("Role", role.empty() ? "unknown" : role)
-      .flag("Active", is_active(health))
+      .flag("Active", health.holds_role())
       .text("ActiveID", health.consensus.active_id)
       .raw("ActiveSinceMs", std::to_string(span.now.active_since_ms))
       .number("Voters", health.consensus.voters)
@@ -241,7 +237,7 @@ std::array<double, 11> history_row(const msg::member_health& health, const membe
   const auto row = [](auto... figures) { return std::array{static_cast<double>(figures)...}; };
   return row(span.writes(), span.reads(), span.write_us(50), span.write_us(99), own.sync_p99_us.value_or(0),
              own.loop_late_us, span.cpu_percent(), now.api.resident_bytes, own.disk_free,
-             behind_commit(health), is_active(health));
+             behind_commit(health), health.holds_role());
 }
 
 } // namespace holdfast::protocol

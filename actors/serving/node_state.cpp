@@ -1,6 +1,7 @@
 #include "actors/serving/node_state.hpp"
 
 #include "actors/runtime/inspection/waits.hpp"
+#include "store/enrolment_state.hpp"
 #include "store/virtual_ip.hpp"
 
 namespace holdfast::serving {
@@ -14,6 +15,13 @@ boost::asio::awaitable<decision> node_state::await_decision(need wanted) const {
        pause = std::min(2 * pause, 100ms))
     co_await runtime::sleep_for(pause);
   co_return decide(wanted);
+}
+
+msg::node_status node_state::status(const std::optional<msg::consensus_status>& consensus) const {
+  const auto state = settings->get();
+  return derive_status({consensus ? &*consensus : nullptr, routing->get().get(), place->get().get(),
+                        gate->bar(), store->phase(),
+                        msg::awaits_enrolment(*state) || (joins_unattended && !state->consensus_enabled)});
 }
 
 api::server_facts node_state::facts_for(const net::http_head& request) const {

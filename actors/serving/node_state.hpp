@@ -5,7 +5,7 @@
 #include "actors/runtime/shared/apply_gate.hpp"
 #include "actors/runtime/tasks.hpp"
 #include "actors/runtime/watched_value.hpp"
-#include "actors/serving/serving_role.hpp"
+#include "actors/serving/node_status.hpp"
 #include "net/http/http_exchange.hpp"
 #include "objects/model/server_facts.hpp"
 #include "store/ha_state.hpp"
@@ -27,11 +27,14 @@ struct node_state {
   // What the ports record for `holdfast trace`.
   std::shared_ptr<api::write_book> writes;
   std::shared_ptr<api::write_book>
-      other_requests; ///< etcd and boot requests without a log entry; their index is 0
+      other_requests;            ///< etcd and boot requests without a log entry; their index is 0
+  bool joins_unattended = false; ///< it is not active until it has joined
 
   [[nodiscard]] serving::role role() const {
     return serving_role(routing->get().get(), place->get().get(), gate->bar());
   }
+  /// `consensus`: nothing if that actor did not respond.
+  [[nodiscard]] msg::node_status status(const std::optional<msg::consensus_status>& consensus) const;
   [[nodiscard]] decision decide(need wanted) const { return serving::decide(role(), store->phase(), wanted); }
   /// The same, but it returns `wait` only after having waited for a few seconds.
   [[nodiscard]] boost::asio::awaitable<decision> await_decision(need wanted) const;

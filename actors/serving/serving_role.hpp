@@ -1,6 +1,7 @@
 // Whether and how this node serves a request, on every port. Pure; any thread.
 #pragma once
 
+#include "messages/node_status.hpp"
 #include "messages/routing_view.hpp"
 #include "messages/write_bar.hpp"
 #include "store/standby_records.hpp"
@@ -8,16 +9,7 @@
 
 namespace holdfast::serving {
 
-enum class role : std::uint8_t {
-  standalone,
-  active,  ///< of a cluster
-  passive, ///< any other member of a cluster, observers included
-  pair_active,
-  pair_standby, ///< any other node of a pair, also one that is about to become active
-  pair_empty,   ///< a standby before its first copy, whose data is not the pair's
-  removed,      ///< its data and accounts are those of the day on which it was removed
-  forming,      ///< it is about to join a cluster, which would discard what clients store now
-};
+using role = msg::node_role;
 
 [[nodiscard]] std::string_view name_of(role own);
 

@@ -44,6 +44,9 @@ FORBIDDEN = [
     (r"(actors|messages|net|tools)/|subprojects/(?!util/|store/|\w+/tests/)", r'"(util/limits|store/duties)\.hpp"',
      "include limit_values.hpp or duty_types.hpp, so that a changed table recompiles little"),
     (r"actors/(api|boot|etcd)/|actors/serving/(?!serving_role)", r"(->|\.)serves\b", "ask serving_role() whether this node serves"),
+    (r"actors/|tools/holdfastd/", r"\b(active_id|leader_id)\b *[!=]= *[\w.>-]*\bnode_id\b|\bnode_id *[!=]= *[\w.>-]*\b(active_id|leader_id)\b"
+                                  r"|\.active *[!=]= *[\w.]*\.self\b", "use node_status, holds_activation() or leads()"),
+    (r"actors/|tools/holdfastd/", r'role *[!=]= *"', "compare roles as enumerations"),
     (r"(actors|net|tools)/(?!chaos/simulation/preload/)", r"\bposix_spawnp?\(", "use util::spawn_process"),
 ]
 INCLUDE = re.compile(r'^\s*#\s*include\s*(["<])([^">]+)[">]')
@@ -211,6 +214,9 @@ def self_test():
         "actors/node/consume.hpp": "void consume(caf::mailbox_element& element) override;",
         "actors/vip/timeout.cpp": "clock().cancel_request_timeout(this, id);",
         "tools/holdfastd/atoms.cpp": "#include <caf/detail/atom_val.hpp>",
+        "actors/api/system/active.cpp": "return status.active_id == status.node_id;",
+        "actors/cluster/active.cpp": "return status->node_id != status->active_id;",
+        "tools/holdfastd/role.cpp": 'return status.role == "leader";',
         "actors/cluster/spawn.cpp": "asio::co_spawn(x);",
         "actors/cluster/timer.cpp": "asio::steady_timer x;",
         "tools/holdfast/spawn.cpp": "::posix_spawn(x);",

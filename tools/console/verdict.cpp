@@ -240,6 +240,8 @@ verdict judge(const model& seen) {
     out.stands = "this node was removed from its cluster";
   else if (spare < 0)
     out.stands = "no quorum";
+  else if (only != nullptr && !only->text("WriteRefusal").empty() && !standby)
+    out.stands = only->text("WriteRefusal");
   else if (out.active == nullptr && !standby)
     out.stands = "no member is active";
   else if (out.active != nullptr)

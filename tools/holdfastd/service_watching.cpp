@@ -134,21 +134,17 @@ boost::asio::awaitable<void> service::await_logins() {
   auto patience = 10'000ms;
   boost::asio::steady_timer pause(loop_.context());
   for (std::uint64_t applied = 0; !ending_ && somebody_is_notified();) {
-    api::readiness_facts facts;
-    facts.status = co_await node_client_->status();
+    const auto status = co_await node_client_->status();
     const auto read =
         co_await host_.ask().ask(group_.replay(), 1s, msg::read_atom::value, msg::consistency::local);
-    facts.view = read ? read.value->view : nullptr;
+    msg::standby_status_ptr pair;
     if (with_.pair.paired)
-      facts.pair = co_await node_client_->standby_status();
-    facts.routing = routing_->get();
-    facts.role = serving_.role();
-    facts.phase = serving_.store->phase();
-    const auto& status = facts.status;
+      pair = co_await node_client_->standby_status();
     const bool loaded = status && status->raft_role;
     if (depends_on_others && loaded && std::exchange(applied, status->applied_index) == status->applied_index)
       patience -= 20ms;
-    if (api::is_ready(facts) || patience <= 0ms) {
+    const auto* view = read ? read.value->view.get() : nullptr;
+    if (api::is_ready(serving_.status(status), status, view, pair.get()) || patience <= 0ms) {
       signals_.put(logins_work);
       co_return;
     }
@@ -161,11 +157,7 @@ boost::asio::awaitable<void> service::keep_status_text() {
   boost::asio::steady_timer pause(loop_.context());
   for (std::string told; !ending_;) {
     const auto status = co_await node_client_->status();
-    auto text =
-        status ? status_text(*status, ha_state_->get()->consensus_enabled, *place_->get(), installed_.look())
-               : "the replicated state does not respond";
-    if (serving_.role() == serving::role::forming)
-      text = "waiting to form a cluster; holdfast status says why";
+    auto text = status_text(serving_.status(status), status, installed_.look());
     if (text != told && notify_status(text))
       told = std::move(text);
     pause.expires_after(std::chrono::seconds(1));

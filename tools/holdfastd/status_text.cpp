@@ -6,12 +6,11 @@ namespace holdfast::daemon {
 
 namespace {
 
-std::string member_status_text(const msg::consensus_status& status) {
-  if (status.raft_role == raft::role::removed)
-    return "removed from its cluster";
+std::string member_status_text(const msg::node_status& node, const msg::consensus_status& status) {
   const auto own = std::ranges::find(status.rows, status.node_id, &msg::member_row::consensus_id);
-  const std::string role = status.active_id.empty()                    ? "no member is active"
-                           : status.holds_activation()        ? "active"
+  const std::string role = node.active_id.empty()                      ? "no member is active"
+                           : node.serves_clients()                     ? "active"
+                           : node.holds_role()                         ? "not serving"
                            : own != status.rows.end() && own->observer ? "observer"
                                                                        : "passive";
   const auto linked = static_cast<std::size_t>(
@@ -25,15 +24,29 @@ std::string member_status_text(const msg::consensus_status& status) {
                     std::to_string(std::min(linked - majority, status.failure_tolerance.value_or(linked))));
 }
 
+std::string role_text(const msg::node_status& node, const std::optional<msg::consensus_status>& consensus) {
+  using enum msg::node_role;
+  if (node.role == forming)
+    return "waiting to form a cluster; holdfast status says why";
+  if (!consensus)
+    return "the replicated state does not respond";
+  if (node.role == removed || node.raft_role == raft::role::removed)
+    return "removed from its cluster";
+  if (node.role == active || node.role == passive)
+    return member_status_text(node, *consensus);
+  if (node.role == pair_standby || node.role == pair_empty)
+    return "passive node of a pair";
+  if (node.awaits_enrolment)
+    return "waiting to join a cluster";
+  return std::string(node.role == pair_active ? "active node of a pair" : "standalone") +
+         (node.serves_clients() ? "" : ", not serving");
+}
+
 } // namespace
 
-std::string status_text(const msg::consensus_status& status, bool member, const msg::standby_place& place,
+std::string status_text(const msg::node_status& node, const std::optional<msg::consensus_status>& consensus,
                         const msg::installed_program& installed) {
-  std::string text = "standalone";
-  if (member)
-    text = member_status_text(status);
-  else if (place.paired)
-    text = place.passive ? "passive node of a pair" : "active node of a pair";
+  auto text = role_text(node, consensus);
   if (installed.replaced && !installed.version.empty())
     text += "; " + installed.version + " installed, " HOLDFAST_VERSION " running";
   return text;

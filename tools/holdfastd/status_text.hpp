@@ -4,16 +4,15 @@
 
 #include "messages/actors.hpp"
 #include "messages/installed_program.hpp"
-#include "store/standby_records.hpp"
+#include "messages/node_status.hpp"
 
 #include <string>
 
 namespace holdfast::daemon {
 
 /// "active, 3 of 3, 1 may fail": this node's role, the voters that it is linked with, and how many more of them may go.
-/// `member`: the node is in a cluster.
-[[nodiscard]] std::string status_text(const msg::consensus_status& status, bool member,
-                                      const msg::standby_place& place,
+[[nodiscard]] std::string status_text(const msg::node_status& node,
+                                      const std::optional<msg::consensus_status>& consensus,
                                       const msg::installed_program& installed);
 
 } // namespace holdfast::daemon

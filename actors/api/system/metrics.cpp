@@ -45,8 +45,6 @@ void write_actors(text_writer& out, const std::vector<msg::actor_row>& rows) {
 }
 
 void write_consensus(text_writer& out, const msg::consensus_status& status) {
-  const bool leader = status.leads();
-  const bool active = status.holds_activation();
   out.single("holdfast_consensus_term", "gauge", "Current term.", status.term);
   out.single("holdfast_consensus_last_index", "gauge", "Last log index.", status.last_index);
   out.single("holdfast_consensus_durable_index", "gauge", "Last index on this node's disk.",
@@ -56,8 +54,7 @@ void write_consensus(text_writer& out, const msg::consensus_status& status) {
   out.single("holdfast_consensus_members", "gauge", "Members known.", status.members.size());
   out.single("holdfast_backup_bytes", "gauge", "Disk taken by data from before enrolments.",
              status.backup_bytes);
-  out.single("holdfast_consensus_leader", "gauge", "1 on the leader.", leader ? 1 : 0);
-  out.single("holdfast_active", "gauge", "1 on the active node.", active ? 1 : 0);
+  out.single("holdfast_consensus_leader", "gauge", "1 on the leader.", status.leads() ? 1 : 0);
   out.head("holdfast_active_changes_total", "counter",
            "Changes of the active member that this node saw, by cause.");
   for (auto cause : msg::
@@ -325,6 +322,7 @@ std::string metrics_text(const metrics_input& input) {
   write_process_metrics(out);
   write_node_metrics(out, input.figures);
   write_port_metrics(out);
+  out.single("holdfast_active", "gauge", "1 on the active node.", input.node.serves_clients() ? 1 : 0);
   if (input.status) {
     write_consensus(out, *input.status);
     write_services(out, input.status->services);

@@ -6,6 +6,7 @@
 #include "messages/actors.hpp"
 #include "messages/console.hpp"
 #include "messages/files.hpp"
+#include "messages/node_status.hpp"
 #include "messages/standby.hpp"
 #include "messages/vip.hpp"
 #include "net/http/http_server.hpp"
@@ -20,6 +21,7 @@
 namespace holdfast::api {
 
 struct metrics_input {
+  msg::node_status node;
   std::optional<msg::consensus_status> status;
   std::vector<msg::actor_row> actors;
   std::optional<msg::vip_status> vip;     ///< written when there is an address to guard

@@ -36,7 +36,6 @@ struct node_facts {
   std::string version = HOLDFAST_VERSION;
   std::uint16_t api_port = 0;
   bool remote_default_password = true;
-  bool joins_unattended = false; ///< it is not active until it has joined
   msg::shared_settings settings{};
   std::uint16_t boot_port = 0; ///< 0: boot files are not served
   std::function<bool()> serves_dhcp{}; ///< may be empty

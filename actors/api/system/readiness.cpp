@@ -10,37 +10,23 @@
 
 namespace holdfast::api {
 
-// The request that asks disproves a fault of the listener. A faulty `cluster` matters once its published routes are outdated.
-bool serves_requests(const std::optional<msg::consensus_status>& status,
-                     const msg::routing_view_ptr& routing) {
-  if (!status)
+bool is_ready(const msg::node_status& node, const std::optional<msg::consensus_status>& consensus,
+              const msg::object_view* view, const msg::standby_status* pair) {
+  if (serving::decide(node.role, node.phase, serving::need::local_data) != serving::decision::serve)
     return false;
-  auto faulty = status->own.faults.without({msg::part::listener});
-  if (routing && (!routing->clustered || routing->active_id == status->active_id))
-    faulty = faulty.without({msg::part::cluster});
-  if (status->active_id == status->node_id) // no other member could take over, and passwords still work
-    faulty = faulty.without({msg::part::clock});
-  return msg::duty_table::remaining(faulty).has(msg::duty::serve_requests);
-}
-
-bool is_ready(const readiness_facts& facts) {
-  if (serving::decide(facts.role, facts.phase, serving::need::local_data) != serving::decision::serve)
-    return false;
-  const auto& view = facts.view;
-  if (!view || !facts.status || !serves_requests(facts.status, facts.routing) || view->count("users") == 0 ||
+  if (view == nullptr || !consensus || !node.serves_requests || view->count("users") == 0 ||
       !installed_model().has_builtins(*view))
     return false;
   // A standby has no leader. Its local reads are useful while it is in sync.
-  if (facts.pair && facts.pair->role != msg::standby_role::active)
-    return facts.pair->state == msg::sync_state::in_sync;
-  if (serving::follows_in_pair(facts.role))
+  if (pair != nullptr && pair->role != msg::standby_role::active)
+    return pair->state == msg::sync_state::in_sync;
+  if (serving::follows_in_pair(node.role))
     return false;
   // A leader becomes active a moment after its election, and takes no writes before.
-  const auto& status = *facts.status;
-  if (status.leader_id.empty() || (status.leader_id == status.node_id && status.active_id.empty()))
+  if (node.log == msg::replication::connecting || (consensus->leads() && !node.holds_role()))
     return false;
   // A restored node first creates a new secret for its tokens.
-  return status.members.size() > 1 || view->get(secrets_prefix, msg::base_token_secret) != nullptr;
+  return consensus->members.size() > 1 || view->get(secrets_prefix, msg::base_token_secret) != nullptr;
 }
 
 boost::asio::awaitable<bool> await_builtins(first_loop_services& shared, const net::http_head& head,

@@ -7,22 +7,10 @@
 
 namespace holdfast::api {
 
-/// Each pointer may be null.
-struct readiness_facts {
-  msg::view_ptr view; ///< what this node has applied
-  std::optional<msg::consensus_status> status;
-  msg::routing_view_ptr routing;
-  serving::role role = serving::role::standalone;
-  msg::store_phase phase = msg::store_phase::ready;
-  msg::standby_status_ptr pair;
-};
-
-/// Whether no fault keeps this node from serving requests. Pure.
-[[nodiscard]] bool serves_requests(const std::optional<msg::consensus_status>& status,
-                                   const msg::routing_view_ptr& routing);
-
-/// Whether a client can log in here and use the API. Pure.
-[[nodiscard]] bool is_ready(const readiness_facts& facts);
+/// Whether a client can log in here and use the API. `view` is what this node has applied; it and `pair` may be null. Pure.
+[[nodiscard]] bool is_ready(const msg::node_status& node,
+                            const std::optional<msg::consensus_status>& consensus,
+                            const msg::object_view* view, const msg::standby_status* pair);
 
 /// While this node creates the built-in objects at its first start, holds a request back for up to 2 s. False if it must be
 /// refused, because it is a write and they are still missing.

@@ -4,7 +4,6 @@
 #include "actors/api/system/system_json.hpp"
 #include "actors/api/system/system_services.hpp"
 #include "actors/serving/file_client.hpp"
-#include "store/enrolment_state.hpp"
 #include "util/http_status.hpp"
 
 namespace holdfast::api {
@@ -21,25 +20,15 @@ awaitable<msg::view_ptr> local_view(system_services& with) {
 
 awaitable<net::http_response> get_info(request_context& ctx, system_services& with) {
   const auto view = co_await local_view(with);
-  const auto status = co_await with.node.status();
-  const auto vip = co_await with.node.vip();
-  const auto pair = co_await pair_status(with);
-  const auto license = co_await with.node.license(view);
-  co_return json_response(info_json(as_reached(with.node.facts(), ctx.head()), *with.node.ha_state(),
-                                    status.value_or(msg::consensus_status{}), vip, view.get(), license,
-                                    pair.get()));
+  co_return json_response(co_await collect_info(ctx, with, view));
 }
 
 /// Load balancers and scripts ask this.
 awaitable<net::http_response> get_ready(request_context&, system_services& with) {
-  readiness_facts facts;
-  facts.view = co_await local_view(with);
-  facts.status = co_await with.node.status();
-  facts.pair = co_await pair_status(with);
-  facts.routing = with.shared.routing();
-  facts.role = with.shared.node.role();
-  facts.phase = with.shared.node.store->phase();
-  const bool ready = is_ready(facts);
+  const auto view = co_await local_view(with);
+  const auto status = co_await with.node.status();
+  const auto pair = co_await pair_status(with);
+  const bool ready = is_ready(with.shared.node.status(status), status, view.get(), pair.get());
   co_return json_response(ready ? R"({"ready":true})" : R"({"ready":false})",
                           ready ? http_status::ok : http_status::service_unavailable);
 }
@@ -49,11 +38,7 @@ awaitable<net::http_response> get_ready(request_context&, system_services& with)
 /// epoch, or asks for it. Requirement: VIP-13.
 awaitable<net::http_response> get_active(request_context&, system_services& with) {
   const auto status = co_await with.node.status();
-  const auto routing = with.shared.routing();
-  const bool active = serves_requests(status, routing) && !status->active_id.empty() &&
-                      status->active_id == status->node_id && !msg::awaits_enrolment(*with.node.ha_state()) &&
-                      (!with.node.facts().joins_unattended || with.node.ha_state()->consensus_enabled) &&
-                      serving::takes_writes(with.shared.node.role());
+  const bool active = with.shared.node.status(status).serves_clients();
   co_return json_response(active ? R"({"active":true})" : R"({"active":false})",
                           active ? http_status::ok : http_status::service_unavailable);
 }
@@ -74,11 +59,22 @@ awaitable<net::http_response> get_openapi(request_context&) {
 
 } // namespace
 
+awaitable<std::string> collect_info(const request_context& ctx, system_services& with, msg::view_ptr view) {
+  const auto status = co_await with.node.status();
+  const auto node = with.shared.node.status(status);
+  const auto vip = co_await with.node.vip();
+  const auto pair = co_await pair_status(with);
+  const auto license = co_await with.node.license(view);
+  co_return info_json(as_reached(with.node.facts(), ctx.head()), *with.node.ha_state(), node,
+                      status.value_or(msg::consensus_status{}), vip, view.get(), license, pair.get());
+}
+
 awaitable<std::string> collect_metrics(system_services& with) {
   metrics_input input;
   const auto view = co_await local_view(with);
   input.view = view.get();
   input.status = co_await with.node.status();
+  input.node = with.shared.node.status(input.status);
   input.actors = co_await with.node.actors();
   input.vip = co_await with.node.vip();
   if (input.status) // else the store does not answer either, which has the roots

@@ -94,9 +94,6 @@ void write_license(const field_writer& map, const std::optional<msg::license_fac
       }));
 }
 
-/// A member that misses no more entries than this is called in step: so many are on their way under load.
-constexpr std::uint64_t in_step = 256;
-
 struct passive_state {
   std::string_view id;
   std::string_view address;
@@ -111,7 +108,6 @@ struct passive_state {
 /// How far each passive node is behind. Only the active node knows (contract §7.1).
 std::vector<passive_state> passives_of(const msg::ha_state& state, const msg::consensus_status& status,
                                        const msg::standby_status* pair) {
-  const bool active = status.holds_activation();
   std::vector<passive_state> out;
   if (pair != nullptr) {
     for (const auto& row : pair->streams) {
@@ -120,9 +116,9 @@ std::vector<passive_state> passives_of(const msg::ha_state& state, const msg::co
     }
   }
   for (const auto& row : status.rows) {
-    if (!active || !state.consensus_enabled || !row.passive)
+    if (!state.consensus_enabled || !row.passive)
       continue;
-    const bool behind = row.learner || row.logged + in_step < status.commit_index;
+    const bool behind = row.learner || row.logged + serving::in_sync_lag < status.commit_index;
     out.push_back({row.consensus_id, row.consensus_addr,
                    row.offline ? "Connecting"
                    : behind    ? "Syncing"
@@ -165,14 +161,9 @@ void write_vip(const field_writer& map, const msg::ha_state& state, const msg::c
       }));
 }
 
-/// This node's own state: whether it hears a leader, and how much of the log it has applied.
-std::string_view status_word(const msg::consensus_status& status) {
-  if (status.holds_activation())
-    return "Up";
-  if (status.leader_id.empty())
-    return "Connecting";
-  const bool settled = status.raft_role == raft::role::follower || status.raft_role == raft::role::leader;
-  return settled && status.applied_index + in_step >= status.commit_index ? "In-Sync" : "Syncing";
+std::string_view status_word(const msg::node_status& node) {
+  constexpr std::array<std::string_view, 3> words{"Connecting", "Syncing", "In-Sync"};
+  return node.accepts_writes() ? "Up" : words.at(static_cast<std::size_t>(node.log));
 }
 
 void write_limits(const field_writer& map) {
@@ -197,12 +188,12 @@ void write_server(const field_writer& map, const node_facts& facts, const msg::h
 
 } // namespace
 
-std::string info_json(const node_facts& facts, const msg::ha_state& state,
+std::string info_json(const node_facts& facts, const msg::ha_state& state, const msg::node_status& node,
                       const msg::consensus_status& status, const std::optional<msg::vip_status>& vip,
                       const msg::object_view* view, const std::optional<msg::license_facts>& license,
                       const msg::standby_status* pair) {
   const bool follows = pair != nullptr && pair->role != msg::standby_role::active;
-  const bool active = !follows && status.holds_activation();
+  const bool active = !follows && node.accepts_writes();
   const bool alone = active && pair == nullptr && !state.consensus_enabled;
   auto errors = warnings_of(state, status);
   if (active && license && !license->warning.empty())
@@ -215,10 +206,10 @@ std::string info_json(const node_facts& facts, const msg::ha_state& state,
     map("License", json::object([&](auto& inner) { write_license(inner, active ? license : std::nullopt); }));
     map("features", installed_model().features, "errors", errors, "ha_enabled", state.enabled);
     map("ha_virtual_address", state.virt_addr, "ha_is_active", active);
-    map("ha_status", follows ? to_string(pair->state) : status_word(status));
-    map("ha_active_id", alone ? facts.id : follows ? pair->active_id : status.active_id);
+    map("ha_status", follows ? to_string(pair->state) : status_word(node));
+    map("ha_active_id", alone ? facts.id : follows ? pair->active_id : node.active_id);
     map("ha_consensus_id", state.consensus_id, "uuid", state.consensus_id);
-    map("ha_passive_state", passives_of(state, status, active ? pair : nullptr));
+    map("ha_passive_state", active ? passives_of(state, status, pair) : std::vector<passive_state>());
     map("vip", json::object([&](auto& inner) { write_vip(inner, state, status, vip, pair); }));
     map("limits", json::object(write_limits));
     map("ClusterState", json::object([&](auto& inner) { write_cluster(inner, facts, state, status); }));

@@ -4,6 +4,7 @@
 
 #include "actors/api/system/node_client.hpp"
 #include "messages/actors.hpp"
+#include "messages/node_status.hpp"
 #include "messages/vip.hpp"
 #include "net/http/http_exchange.hpp"
 #include "store/ha_state.hpp"
@@ -21,7 +22,7 @@ namespace holdfast::api {
 /// Without `license` (no entitlement is asked for), and on a passive node, License is empty. `pair`: null on a node that is
 /// in no synchronous pair.
 [[nodiscard]] std::string info_json(const node_facts& facts, const msg::ha_state& state,
-                                    const msg::consensus_status& status,
+                                    const msg::node_status& node, const msg::consensus_status& status,
                                     const std::optional<msg::vip_status>& vip, const msg::object_view* view,
                                     const std::optional<msg::license_facts>& license,
                                     const msg::standby_status* pair = nullptr);

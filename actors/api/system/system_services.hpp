@@ -54,6 +54,9 @@ void add_system_routes(router& into, system_services& with);
 [[nodiscard]] boost::asio::awaitable<msg::api_health> health_of_api(system_services& with);
 /// How this node's synchronous pair stands. Null on a node that is in none, and when its room does not answer.
 [[nodiscard]] boost::asio::awaitable<msg::standby_status_ptr> pair_status(system_services& with);
+/// The body of `info`. `view` may be null.
+[[nodiscard]] boost::asio::awaitable<std::string> collect_info(const request_context& ctx, system_services& with,
+                                                               msg::view_ptr view);
 
 /// Lets a handler be written as a function of the context and these services.
 using system_handler = boost::asio::awaitable<net::http_response> (*)(request_context&, system_services&);

@@ -132,12 +132,7 @@ awaitable<net::http_response> issue(request_context& ctx, system_services& with,
   if (agents.default_grants && holder.name.starts_with(agents.name_prefix))
     terms.grants = agents.default_grants(*ctx.who);
   const auto token = sign_token(*view, *ctx.who, holder, std::move(terms));
-  const auto status = co_await with.node.status();
-  const auto vip = co_await with.node.vip();
-  const auto pair = co_await pair_status(with);
-  const auto license = co_await with.node.license(view);
-  const auto info = info_json(as_reached(with.node.facts(), ctx.head()), *with.node.ha_state(),
-                              status.value_or(msg::consensus_status{}), vip, view.get(), license, pair.get());
+  const auto info = co_await collect_info(ctx, with, view);
   co_return json_response(msg::json_object().text("Token", token).raw("Info", info).take());
 }
 

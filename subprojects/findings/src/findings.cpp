@@ -216,12 +216,12 @@ private:
               : "bring members back, or use the side of the partition that has quorum; if a majority is "
                 "permanently lost, stop the remaining members and run on one of them: holdfast system ha "
                 "recover");
-    else if (active.empty())
-      add("no-active", severity::error, "", "no member is active, although a quorum is reachable",
-          "wait a few seconds; if this persists, check the leader's log for the reason");
     const auto is_forming = [](const auto& error) { return error.event == "formation_waiting"; };
     if (std::ranges::any_of(members_.front().health.errors, is_forming))
       return majority; // it is about to get further members
+    if (majority && active.empty())
+      add("no-active", severity::error, "", "no member is active, although a quorum is reachable",
+          "wait a few seconds; if this persists, check the leader's log for the reason");
     if (voters < 3)
       add("no-spare", severity::warning, "", fmt::format("not fault tolerant: {} voting member(s)", voters),
           "enroll members until there are three");

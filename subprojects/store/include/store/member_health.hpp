@@ -442,6 +442,8 @@ struct member_health {
       map("Space", self.space_use);
   }
 
+  /// See node_status::holds_role().
+  [[nodiscard]] bool holds_role() const { return !consensus_id.empty() && consensus.active_id == consensus_id; }
   [[nodiscard]] bool is_unresponsive(part actor) const {
     return std::ranges::count(unresponsive, duty_table::row(actor).name) > 0;
   }
