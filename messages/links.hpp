@@ -2,6 +2,7 @@
 #pragma once
 
 #include "messages/consensus.hpp"
+#include "store/link_quality.hpp"
 
 #include <caf/all.hpp>
 #include <raft/config.hpp>
@@ -65,6 +66,7 @@ struct link_row {
   std::uint64_t handled = 0;  ///< index up to which it said it holds everything; 0: not said yet
   /// How far its clock is ahead of this node's, give or take the way between them; none: it did not tell.
   std::optional<std::int64_t> clock_ahead_ms;
+  link_quality quality{}; ///< never `silent`, which only consensus can tell
 };
 
 } // namespace holdfast::msg

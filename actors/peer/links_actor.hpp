@@ -5,6 +5,7 @@
 // thread, on which net also calls its observer.
 #pragma once
 
+#include "actors/peer/loss_meter.hpp"
 #include "actors/peer/peer_actor.hpp"
 #include "actors/peer/watch_book.hpp"
 #include "messages/escalation.hpp"
@@ -88,6 +89,13 @@ private:
     std::uint64_t handled = 0;
     std::optional<std::int64_t> clock_beside_steady_ms; ///< its time of day less this node's steady clock
     bool leaving = false; ///< removed; the link stays a while to tell it so (REM-07)
+    bool blocked = false;      ///< the last dial
+    unsigned failed_dials = 0; ///< in a row, while the connection that the member opened was up
+    loss_meter loss;
+    std::uint32_t round_trip_us = 0;
+
+    void measure();
+    [[nodiscard]] msg::link_quality quality() const;
   };
 
   static void tell_handled(net::peer_link& link, std::uint64_t index);
@@ -106,6 +114,7 @@ private:
   static void stop_dialling(member& of);
   void on_event(const link_event& event);
   void link_up(member& of, const link_event& event);
+  void redial_all();
   void link_down(member& of, const link_event& event);
   void raise_face(member& of);
   void tell_face(const member& of);

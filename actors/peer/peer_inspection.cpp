@@ -8,7 +8,9 @@ void links_impl::describe_state(runtime::actor_state& out) const {
   out.add("listener", "{}", network_ ? "open" : "none: this node is not in a cluster");
   for (const auto& row : rows()) {
     if (row.up) {
-      out.add("link to " + row.peer, "up, bulk {}, protocol {}", row.bulk_up ? "up" : "down", row.protocol);
+      out.add("link to " + row.peer, "{}, bulk {}, protocol {}, round trip {} us, loss {} %",
+              name_of(row.quality.condition), row.bulk_up ? "up" : "down", row.protocol,
+              row.quality.round_trip_us, row.quality.loss_percent);
     } else {
       out.add("link to " + row.peer, "down");
       out.waits_for(

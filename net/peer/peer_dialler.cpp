@@ -110,6 +110,10 @@ asio::awaitable<attempt_result> dial_job::attempt() {
                      : ec == asio::error::timed_out          ? dial_trouble::timeout
                                                              : dial_trouble::network;
     result.message = *late ? "the TCP connect timed out" : ec.message();
+    if (*late && purpose == link_purpose::raft && util::has_half_open_connection(where.ip, net->settings.own.port)) {
+      result.trouble = dial_trouble::blocked;
+      result.message += ", although connection attempts of that member arrive";
+    }
     co_return result;
   }
   const auto fresh = std::make_shared<peer_session>(net, std::move(*socket), where);

@@ -11,6 +11,7 @@
 #include "net/tls/tls_context.hpp"
 #include "store/trust_rules.hpp"
 #include "util/limit_values.hpp"
+#include "util/tcp_statistics.hpp"
 
 #include <boost/asio/any_io_executor.hpp>
 
@@ -77,6 +78,7 @@ enum class dial_trouble : std::uint8_t {
   network, ///< unreachable, or this node's address is gone
   tls,     ///< one side did not accept the other's certificate
   hello,   ///< the other side is somebody else, or does not want us
+  blocked, ///< a timeout, although the connection attempts of the other side arrive here
 };
 [[nodiscard]] std::string_view to_string(dial_trouble trouble);
 
@@ -109,6 +111,8 @@ public:
   [[nodiscard]] virtual std::size_t queued() const = 0;
   /// Whether a frame that is sent now would wait behind congested_bytes or more, here or in the kernel.
   [[nodiscard]] virtual bool congested() = 0;
+  /// The counters are those since the previous call.
+  [[nodiscard]] virtual util::tcp_statistics take_statistics() { return {}; }
   /// Called each time the queue falls from above low_water to below it.
   virtual void on_drained(std::function<void()> callback) = 0;
 

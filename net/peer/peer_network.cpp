@@ -32,6 +32,8 @@ std::string_view to_string(dial_trouble trouble) {
     return "tls";
   case dial_trouble::hello:
     return "hello";
+  case dial_trouble::blocked:
+    return "blocked";
   }
   return "unknown";
 }

@@ -55,6 +55,14 @@ bool peer_session::congested() {
   return backlog_ >= congested_bytes;
 }
 
+util::tcp_statistics peer_session::take_statistics() {
+  if (cut_)
+    return {};
+  const auto before = std::exchange(counted_, util::tcp_statistics_of(stream_.next_layer().native_handle()));
+  return {counted_.round_trip_us, counted_.sent - before.sent, counted_.lost - before.lost,
+          counted_.delivered - before.delivered, counted_.bytes - before.bytes, counted_.queue_us};
+}
+
 /// Sends the first frame at once. Frames that are queued while it is on its way leave together in the next
 /// write.
 void peer_session::flush() {

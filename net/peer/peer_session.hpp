@@ -47,6 +47,7 @@ public:
   bool send_parts(std::uint8_t type, std::span<const send_queue::part> parts) override;
   [[nodiscard]] std::size_t queued() const override { return queue_.size(); }
   [[nodiscard]] bool congested() override;
+  [[nodiscard]] util::tcp_statistics take_statistics() override;
   void on_drained(std::function<void()> callback) override { drained_ = std::move(callback); }
   void pause() override { paused_ = true; }
   void resume() override;
@@ -92,6 +93,7 @@ private:
 
   send_queue queue_;
   std::size_t backlog_ = 0; ///< unacknowledged when the kernel was last asked, and all that was queued since
+  util::tcp_statistics counted_; ///< at the last take_statistics()
   bool busy_ = false;
   bool above_low_water_ = false;
   std::function<void()> drained_;
