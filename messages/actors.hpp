@@ -3,7 +3,7 @@
 #pragma once
 
 #include "messages/read.hpp"
-#include "store/member_digest.hpp"
+#include "store/member_summary.hpp"
 #include "store/object_view.hpp"
 #include "store/service_status.hpp"
 #include "store/transaction.hpp"
@@ -104,6 +104,7 @@ struct consensus_status {
   std::vector<std::string> successors;    ///< raft ids of those that could take over at once, the best first
   std::vector<service_status> services{}; ///< of this host
   std::vector<part_fault> faults{};       ///< of this member: own.faults with their reasons
+  std::vector<member_summary> view{};     ///< this member's, and those that any member in reach hears
 
   /// This node's activation is applied and its lease is valid. Reports use node_status instead.
   [[nodiscard]] bool holds_activation() const { return !active_id.empty() && active_id == node_id; }

@@ -2,6 +2,7 @@
 // others', and how an actor watches one of another member.
 #pragma once
 
+#include "messages/links.hpp"
 #include "messages/role_preferences.hpp"
 #include "messages/vip.hpp"
 #include "messages/vitals.hpp"
@@ -24,6 +25,8 @@ using pulse_atom = caf::atom_constant<caf::atom("pulse")>;
 using vitals_atom = caf::atom_constant<caf::atom("vitals")>;
 using listener_atom = caf::atom_constant<caf::atom("listener")>;
 using unreached_atom = caf::atom_constant<caf::atom("unreached")>;
+using summary_atom = caf::atom_constant<caf::atom("summary")>;
+using measure_atom = caf::atom_constant<caf::atom("measure")>;
 using drain_atom = caf::atom_constant<caf::atom("drain")>;
 using watch_atom = caf::atom_constant<caf::atom("watch")>;
 using unwatch_atom = caf::atom_constant<caf::atom("unwatch")>;
@@ -41,6 +44,8 @@ using supervised_actor = lease_source_actor::extend<
     caf::reacts_to<unreached_atom, std::string>, caf::reacts_to<prefer_atom, role_preferences>,
     /// From links: a member's raft id and its digest (store/member_digest.hpp).
     caf::reacts_to<digest_atom, std::string, std::string>,
+    /// From links: the summaries that a member sent (store/member_summary.hpp), and this member's measured links.
+    caf::reacts_to<summary_atom, std::string>, caf::reacts_to<measure_atom, std::vector<link_row>>,
     /// This member is no candidate for the active role for so many seconds from now; 0 ends that.
     caf::replies_to<drain_atom, std::uint32_t>::with<admin_result>>;
 
@@ -48,6 +53,8 @@ using supervised_actor = lease_source_actor::extend<
 using supervising_links_actor = digest_links_actor::extend<
     /// A digest for the member with that raft id; lost while its link is down.
     caf::reacts_to<digest_atom, std::string, std::string>,
+    /// The same for summaries. Then the request to measure the links, and to tell consensus.
+    caf::reacts_to<summary_atom, std::string, std::string>, caf::reacts_to<measure_atom>,
     /// The actor that is given gets one (remote_down_atom, remote_down), unless it calls the watch off before.
     caf::reacts_to<watch_atom, watch_order, caf::actor>, caf::reacts_to<unwatch_atom, watch_order>>;
 

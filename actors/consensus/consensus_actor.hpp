@@ -16,6 +16,7 @@
 #include "actors/consensus/role_lines.hpp"
 #include "actors/consensus/role_rules.hpp"
 #include "actors/consensus/successor.hpp"
+#include "actors/consensus/summary_book.hpp"
 #include "actors/consensus/write_marker.hpp"
 #include "actors/runtime/counting_actor.hpp"
 #include "actors/runtime/shared/apply_gate.hpp"
@@ -186,6 +187,15 @@ private:
   void describe_followers(runtime::actor_state& out) const;
   [[nodiscard]] std::uint64_t unheard_members() const;
 
+  // The view of members and links (consensus_view.cpp). Only with a core, but for take_summaries().
+  [[nodiscard]] msg::link_summary link_to(raft::node_id member, bool heard) const;
+  [[nodiscard]] msg::member_summary own_summary() const;
+  [[nodiscard]] cluster_view view() const;
+  void spread_view();
+  void take_summaries(const std::string& bytes);
+  /// In entries.
+  [[nodiscard]] std::uint64_t lag_of(const raft::peer_status& follower) const;
+
   consensus_config config_;
   std::optional<raft::core> core_;
   raft::output out_;
@@ -249,6 +259,8 @@ private:
   std::uint64_t request_turns_ = 0; ///< as last seen
   own_health health_;
   digest_book digests_;
+  summary_book summaries_;
+  std::vector<msg::link_row> measured_links_;
   msg::member_digest own_;
   msg::member_digest digest_told_;
   raft::instant next_digest_;

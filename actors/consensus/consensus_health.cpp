@@ -137,6 +137,7 @@ void consensus_impl::spread_digest() {
   for (const auto& [id, peer] : peers_)
     send(config_.digests, msg::digest_atom::value, to_string(id),
          msg::encode_digest({digest_for(digests_.of(id, at), own_), digests_.clocks_for(id, at, time_of_day_us())}));
+  spread_view();
 }
 
 void consensus_impl::take_digest(const std::string& from, const std::string& bytes) {
@@ -299,6 +300,7 @@ void consensus_impl::tell_health(msg::consensus_status& into) const {
   into.services = host_.services;
   into.own_figures = own_figures_;
   into.digests = digests_.rows(now(), time_of_day_us());
+  into.view = view();
   into.role_moves_often = config_.memory->moves.too_often(now());
   into.last_move_cause = config_.memory->last_cause;
   into.active_changes = config_.memory->moves.counts();

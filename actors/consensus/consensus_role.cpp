@@ -60,7 +60,7 @@ msg::consensus_status consensus_impl::status() const {
     const auto silent = std::chrono::duration_cast<std::chrono::milliseconds>(now() - peer.last_heard);
     status.progress.push_back({.id = to_string(peer.id),
                                .match = peer.match.value,
-                               .behind = peer.behind,
+                               .behind = lag_of(peer),
                                .silent_ms = silent.count(),
                                .snapshot = peer.state == raft::progress_state::snapshot});
     if (!is_stalled(peer.id))

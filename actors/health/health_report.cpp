@@ -85,26 +85,40 @@ void update_members(const health_inputs& from, const msg::consensus_status& stat
   }
 }
 
-void add_digests(const msg::consensus_status& status, msg::member_health& out) {
+void add_summary(const health_inputs& from, const msg::member_summary& summary, msg::peer_health& member) {
+  member.active_id = consensus_id_of(from, summary.active_id);
+  auto& links = member.links.emplace();
+  for (const auto& link : summary.links)
+    links.push_back({consensus_id_of(from, link.peer), !is_broken(link.quality.condition), false,
+                     link.trouble, link.quality});
+}
+
+void add_view(const health_inputs& from, const msg::consensus_status& status, msg::member_health& out) {
   for (auto& member : out.members) {
     const bool own = member.raft_id == status.node_id;
     const auto heard = std::ranges::find(status.digests, member.raft_id, &msg::heard_digest::id);
-    const bool has_digest = heard != status.digests.end();
-    if (member.silent)
-      member.silent =
-          member.sends_digests && !own && !has_digest && !exchanges_entries(status, member.raft_id);
-    if (has_digest) {
+    const auto summary = std::ranges::find(status.view, member.raft_id, &msg::member_summary::id);
+    const msg::member_digest* digest = nullptr;
+    if (summary != status.view.end()) {
+      digest = &summary->digest;
+      if (!own)
+        add_summary(from, *summary, member);
+    }
+    if (heard != status.digests.end()) {
+      digest = &heard->digest;
       member.clock_offset_us = heard->clock_offset_us;
       member.clock_error_us = heard->clock_error_us;
     }
-    if (!own && (!has_digest || heard->digest.fit_alone))
+    if (member.silent)
+      member.silent = member.sends_digests && !own && heard == status.digests.end() &&
+                      !exchanges_entries(status, member.raft_id);
+    if (digest == nullptr || digest->fit_alone)
       continue;
-    const auto& digest = own ? status.own : heard->digest;
-    member.able = own ? out.able : capability_in(digest);
-    member.holding = digest.holding;
-    member.sync_p99_us = digest.sync_p99_us;
-    member.slow_disk = has_slow_disk(digest);
-    member.services = digest.services;
+    member.able = own ? out.able : capability_in(*digest);
+    member.holding = digest->holding;
+    member.sync_p99_us = digest->sync_p99_us;
+    member.slow_disk = has_slow_disk(*digest);
+    member.services = digest->services;
   }
 }
 
@@ -168,12 +182,17 @@ msg::consensus_health consensus_report(const health_inputs& from, const msg::con
 std::vector<msg::link_health> links_report(const health_inputs& from) {
   std::vector<msg::link_health> out;
   if (from.links) {
-    for (const auto& row : *from.links)
-      out.push_back({consensus_id_of(from, row.peer), row.up, row.bulk_up, row.trouble});
+    const auto* own =
+        from.consensus && !from.consensus->view.empty() ? &from.consensus->view.front() : nullptr;
+    for (const auto& row : *from.links) {
+      out.push_back({consensus_id_of(from, row.peer), row.up, row.bulk_up, row.trouble, row.quality});
+      if (row.up && own != nullptr && own->link_to(row.peer).condition == msg::link_condition::silent)
+        out.back().quality.condition = msg::link_condition::silent;
+    }
   } else if (from.consensus) {
     for (const auto& row : from.consensus->progress) {
       if (exchanges_entries(*from.consensus, row.id))
-        out.push_back({consensus_id_of(from, row.id), true, false, {}});
+        out.push_back({consensus_id_of(from, row.id), true, false, {}, {msg::link_condition::up}});
     }
   }
   return out;
@@ -297,7 +316,7 @@ msg::member_health health_report(const health_inputs& from) {
   if (from.cluster->removed) // consensus knows only of a committed removal
     out.consensus.role = "removed";
   if (from.consensus && !from.consensus->node_id.empty())
-    add_digests(*from.consensus, out);
+    add_view(from, *from.consensus, out);
   out.log_responds = from.log.has_value();
   out.log_response_us = from.log_response_us;
   if (const auto& log = from.log)

@@ -46,7 +46,10 @@ inline constexpr std::size_t max_watch = 512;
 /// Reports and orders between supervisors (actors/peer/supervisor_frames.hpp). Only on links of protocol 2 and newer.
 inline constexpr std::uint8_t frame_supervise = 11;
 inline constexpr std::size_t max_supervise = std::size_t{16} << 10U;
-inline constexpr std::uint8_t frame_newest = frame_supervise; ///< that this program knows
+/// Summaries of members and their links (store/member_summary.hpp). Only on links of protocol 2 and newer.
+inline constexpr std::uint8_t frame_summaries = 12;
+inline constexpr std::size_t max_summaries = std::size_t{2} << 20U;
+inline constexpr std::uint8_t frame_newest = frame_summaries; ///< that this program knows
 
 struct handled_news {
   std::uint64_t index = 0;

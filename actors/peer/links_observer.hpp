@@ -47,6 +47,9 @@ public:
                      std::string(frame.body));
       if (vip_)
         caf::anon_send(vip_, msg::digest_atom::value, link.peer_id(), std::string(frame.body));
+    } else if (frame.type == frame_summaries && frame.body.size() <= max_summaries &&
+               link.protocol() >= net::protocol_that_skips) {
+      caf::anon_send(caf::actor_cast<caf::actor>(consensus_), msg::summary_atom::value, std::string(frame.body));
     } else if (frame.type == frame_notice && frame.body.size() <= max_notice) {
       if (vip_)
         caf::anon_send(vip_, msg::notice_atom::value, link.peer_id(), std::string(frame.body));

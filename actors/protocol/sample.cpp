@@ -160,6 +160,9 @@ std::string link_json(const msg::peer_health& member, const msg::member_health& 
   map("Peer", member.consensus_id, "PeerName", member.name, "Up", link.up, "Bulk", link.bulk);
   map("Trouble", link.trouble, "ClockOffsetUs", member.clock_offset_us.value_or(-1));
   map("ClockErrorUs", member.clock_error_us.value_or(-1), "WithoutConsole", member.without_console);
+  msg::link_quality::fields(link.quality, map);
+  if (link.quality.condition != msg::link_condition::up) // the client may then have no stream of that member
+    map("PeerLinks", member.links);
   if (!member.able.faults.empty())
     map("Faults", member.able.faults, "LostDuties", names_of(member.able.lost_duties()));
   if (member.holding.value_or(false))

@@ -4,8 +4,8 @@ project('store', 'cpp', default_options: ['cpp_std=c++20', 'warning_level=3'])
 sources = files('src/answer_memory.cpp', 'src/apply_transaction.cpp', 'src/base_payload.cpp', 'src/cluster_records.cpp',
   'src/deferred_free.cpp', 'src/delta/text_delta.cpp', 'src/delta/transaction_delta.cpp', 'src/derived/outline.cpp',
   'src/derived/term_index.cpp', 'src/duties.cpp', 'src/entry_kinds.cpp', 'src/file_path.cpp', 'src/file_records.cpp',
-  'src/ha_state.cpp', 'src/key_records.cpp', 'src/large_entry.cpp', 'src/member_digest.cpp', 'src/object_store.cpp',
-  'src/snapshot_reader.cpp', 'src/snapshot_writer.cpp', 'src/standby_records.cpp', 'src/state_hash.cpp', 'src/stream_frame.cpp',
+  'src/ha_state.cpp', 'src/key_records.cpp', 'src/large_entry.cpp', 'src/member_digest.cpp', 'src/member_summary.cpp',
+  'src/object_store.cpp', 'src/snapshot_reader.cpp', 'src/snapshot_writer.cpp', 'src/standby_records.cpp', 'src/state_hash.cpp', 'src/stream_frame.cpp',
   'src/system_secrets.cpp', 'src/transaction_codec.cpp', 'src/trust_rules.cpp', 'src/trust_status.cpp', 'src/space/policy.cpp',
   'src/space/admission.cpp', 'src/space/footprint.cpp')
 needs = [subproject('util').get_variable('util_dep'), subproject('raft').get_variable('raft_dep'),

@@ -5,7 +5,7 @@
 #include "actors/peer/watch_frames.hpp"
 #include "actors/protocol/health_json.hpp"
 #include "actors/vip/vip_notice.hpp"
-#include "store/member_digest.hpp"
+#include "store/member_summary.hpp"
 
 #include "tests/fuzz/seeds.hpp"
 
@@ -28,6 +28,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     book.take({}, *frame, now);
     require(book.rows(now, 1'700'000'000'000'000).size() == 1);
   }
+  if (const auto summaries = msg::decode_summaries(bytes))
+    require(msg::decode_summaries(msg::encode_summaries(*summaries))->size() == summaries->size());
   if (const auto question = peer::decode_watch_question(bytes))
     require(peer::decode_watch_question(peer::encode_watch(*question)) == question);
   if (const auto answer = peer::decode_watch_answer(bytes))
@@ -60,6 +62,7 @@ std::vector<std::vector<std::uint8_t>> holdfast::fuzz::seeds() {
   add(peer::encode_watch(peer::watch_answer{7, {3, 2}, {3, 3}, msg::down_how::failed, "it threw"}));
   frame.digest.faults = {msg::part::file_root};
   add(msg::encode_digest(frame));
+  add(msg::encode_summaries({{"a", 5, "b", 7, frame.digest, {"anna", "why", 9}, {{"b", {msg::link_condition::lossy, 200, 25}}}}}));
   const msg::actor_status failed{msg::part::cluster, msg::actor_condition::failed, 6, 1, {}, "it threw", "no"};
   add(peer::encode_supervisor_message(msg::supervisor_report{3, true, {{msg::part::api}, failed}}));
   add(peer::encode_supervisor_message(msg::repair_order{3, msg::part::cluster, 6, 1, {}, "a note"}));

@@ -86,6 +86,8 @@ sink_impl::behavior_type sink_impl::make_behavior() {
       [](unreached_atom, const std::string&) {},
       [](prefer_atom, const role_preferences&) {},
       [](digest_atom, const std::string&, const std::string&) {},
+      [](summary_atom, const std::string&) {},
+      [](measure_atom, const std::vector<link_row>&) {},
       [refusal](drain_atom, std::uint32_t) { return refusal; },
       [this](files_atom, const files_fitness& files) { file_root_trouble_ = files.root_trouble; },
       [](ceiling_atom) {},

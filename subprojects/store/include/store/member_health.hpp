@@ -3,6 +3,7 @@
 #pragma once
 
 #include "store/duty_types.hpp"
+#include "store/link_quality.hpp"
 #include "store/service_status.hpp"
 #include "store/space/report.hpp"
 #include "store/virtual_ip.hpp"
@@ -159,7 +160,19 @@ struct files_health {
   }
 };
 
-/// A member as the reporting one knows it, from its record and its newest digest.
+struct link_health {
+  std::string consensus_id{};
+  bool up = false; ///< it is connected
+  bool bulk = false;
+  std::string trouble{};
+  link_quality quality{}; ///< unknown in the report of a release before 0.6.0
+  static void fields(auto& self, auto&& map) {
+    map("ConsensusID", self.consensus_id, "Up", self.up, "Bulk", self.bulk, "Trouble", self.trouble);
+    link_quality::fields(self.quality, map);
+  }
+};
+
+/// A member as the reporting one knows it, from its record and its newest digest and summary.
 struct peer_health {
   std::string consensus_id{};
   std::string name{};
@@ -179,12 +192,15 @@ struct peer_health {
   // Not in JSON.
   std::string raft_id{};
   bool sends_digests = false;
+  // From its summary, which may have come through other members. `bulk` of its links is not known.
+  std::optional<std::vector<link_health>> links{};
+  std::optional<std::string> active_id{};
   static void fields(auto& self, auto&& map) {
     map("ConsensusID", self.consensus_id, "Name", self.name, "ApiUrl", self.api_url);
     map("Observer", self.observer, "Votes", self.votes, "WithoutConsole", self.without_console);
     map("Version", self.version, "Silent", self.silent, "ClockOffsetUs", self.clock_offset_us);
     map("ClockErrorUs", self.clock_error_us, "Holding", self.holding, "SyncP99Us", self.sync_p99_us);
-    map("SlowDisk", self.slow_disk, "ServiceCounts", self.services);
+    map("SlowDisk", self.slow_disk, "ServiceCounts", self.services, "Links", self.links, "Active", self.active_id);
     capability::fields(self.able, map);
   }
 };
@@ -249,8 +265,9 @@ struct actor_trend {
 struct health_trends {
   std::uint64_t disk_full_in_s = 0; ///< 0: not in sight
   std::vector<actor_trend> actors{};
+  std::uint64_t lapses = 0; ///< of the lease on the virtual IP, in the last minute
   static void fields(auto& self, auto&& map) {
-    map("DiskFullInS", self.disk_full_in_s, "Actors", self.actors);
+    map("DiskFullInS", self.disk_full_in_s, "Actors", self.actors, "Lapses", self.lapses);
   }
 };
 
@@ -267,16 +284,6 @@ struct troubled_actor {
   static void fields(auto& self, auto&& map) {
     map("Name", self.name, "State", self.state, "Restarts", self.restarts, "LastError", self.last_error);
     map("Killed", self.killed);
-  }
-};
-
-struct link_health {
-  std::string consensus_id{};
-  bool up = false;
-  bool bulk = false;
-  std::string trouble{};
-  static void fields(auto& self, auto&& map) {
-    map("ConsensusID", self.consensus_id, "Up", self.up, "Bulk", self.bulk, "Trouble", self.trouble);
   }
 };
 

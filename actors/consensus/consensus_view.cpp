@@ -1,0 +1,82 @@
+// The part of the consensus actor that keeps the view of all members and their links, and passes it on.
+#include "actors/consensus/consensus_actor.hpp"
+
+namespace holdfast::consensus {
+
+/// The measurements are up to half a second old, so the connection and the messages decide whether the link works.
+msg::link_summary consensus_impl::link_to(raft::node_id member, bool heard) const {
+  using enum msg::link_condition;
+  msg::link_summary out{to_string(member)};
+  const auto row = std::ranges::find(measured_links_, out.peer, &msg::link_row::peer);
+  if (row != measured_links_.end())
+    out.quality = row->quality;
+  auto& condition = out.quality.condition;
+  if (!peers_.contains(member))
+    out.quality = {condition == blocked ? blocked : down};
+  else if (!heard && condition != lossy)
+    condition = silent;
+  else if (!works(condition))
+    condition = up;
+  if (row != measured_links_.end() && (is_broken(condition) || condition == one_way))
+    out.trouble = row->trouble;
+  return out;
+}
+
+msg::member_summary consensus_impl::own_summary() const {
+  const auto active = active_node();
+  msg::member_summary out{.id = to_string(core_->self()),
+                          .active_id = active.is_nil() ? "" : to_string(active),
+                          .durable_index = core_->status().durable.value,
+                          .digest = own_};
+  const auto& members = core_->members().members;
+  const auto followers = core_->peers();
+  for (std::size_t at = 0; at < members.size(); ++at) {
+    const auto id = members[at].id;
+    // Entries still pass while the actor `links` of that member is down, but digests do not.
+    const bool replicates = std::ranges::any_of(followers, [&](const raft::peer_status& one) {
+      return one.id == id && one.match.value > 0 && now() - one.last_heard < std::chrono::seconds(1);
+    });
+    const bool leads = id == core_->status().leader && !follows_silence();
+    if (id != core_->self())
+      out.links.push_back(link_to(id, replicates || leads || (own_.unheard >> at & 1U) == 0));
+  }
+  return out;
+}
+
+cluster_view consensus_impl::view() const {
+  cluster_view out{own_summary()};
+  for (const auto& member : core_->members().members) {
+    auto summary = summaries_.fresh(member.id, now());
+    if (const auto* digest = digests_.of(member.id, now()); !summary && digest != nullptr)
+      summary = summary_from_digest(member.id, *digest, core_->members());
+    if (summary)
+      out.push_back(std::move(*summary));
+  }
+  return out;
+}
+
+void consensus_impl::spread_view() {
+  if (core_->members().members.size() < 2)
+    return;
+  const auto known = view();
+  for (const auto& [id, peer] : peers_) {
+    const auto receiver = to_string(id);
+    send(config_.digests, msg::summary_atom::value, receiver, msg::encode_summaries(summaries_for(receiver, known)));
+  }
+  send(config_.digests, msg::measure_atom::value);
+}
+
+void consensus_impl::take_summaries(const std::string& bytes) {
+  if (auto summaries = msg::decode_summaries(bytes); summaries && core_)
+    summaries_.take(std::move(*summaries), core_->members(), core_->self(), now());
+}
+
+/// A leader knows nothing of a follower's log until it has acknowledged an entry of this term.
+std::uint64_t consensus_impl::lag_of(const raft::peer_status& follower) const {
+  const auto* known = follower.match.value == 0 ? summaries_.last_of(follower.id) : nullptr;
+  if (known == nullptr || follower.behind == 0)
+    return follower.behind;
+  return follower.behind - std::min(follower.behind - 1, known->summary.durable_index);
+}
+
+} // namespace holdfast::consensus
