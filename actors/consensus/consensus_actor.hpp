@@ -9,6 +9,7 @@
 #include "actors/consensus/commit_news.hpp"
 #include "actors/consensus/digest_book.hpp"
 #include "actors/consensus/held_entries.hpp"
+#include "actors/consensus/link_rule.hpp"
 #include "actors/consensus/own_health.hpp"
 #include "actors/consensus/priority_rule.hpp"
 #include "actors/consensus/proposal_indexes.hpp"
@@ -192,6 +193,7 @@ private:
   [[nodiscard]] msg::member_summary own_summary() const;
   [[nodiscard]] cluster_view view() const;
   void spread_view();
+  void judge_links(const cluster_view& known);
   void take_summaries(const std::string& bytes);
   /// In entries.
   [[nodiscard]] std::uint64_t lag_of(const raft::peer_status& follower) const;
@@ -261,6 +263,8 @@ private:
   digest_book digests_;
   summary_book summaries_;
   std::vector<msg::link_row> measured_links_;
+  link_verdict link_verdict_;
+  lapse_counter lapses_;
   msg::member_digest own_;
   msg::member_digest digest_told_;
   raft::instant next_digest_;

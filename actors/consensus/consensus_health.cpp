@@ -26,6 +26,8 @@ constexpr auto silence_counts_for = std::chrono::seconds(10);
 constexpr auto cause_counts_for = std::chrono::seconds(5);
 /// Writes wait while a hand-over is tried, so one that failed is not tried again at once.
 constexpr auto rest_after_an_attempt = std::chrono::seconds(5);
+/// Added to the time limit of a hand-over, whose messages TCP may have to repeat several times.
+constexpr raft::duration lossy_hand_over = std::chrono::milliseconds(1500);
 
 std::int64_t time_of_day_us() {
   const auto since = std::chrono::system_clock::now().time_since_epoch();
@@ -60,6 +62,7 @@ health_facts consensus_impl::facts_of_health(raft::instant at) const {
   out.election_timeout = config_.limits.election_timeout_min;
   out.listener_failures = listener_failures_;
   out.listeners = listener_faults_;
+  out.link_trouble = link_verdict_.figures;
   if (core_->is_leader() && active_.epoch == state.term.value)
     out.active_term = state.term.value;
   for (const auto& member : core_->members().members) {
@@ -83,6 +86,7 @@ void consensus_impl::examine() {
   if (dead_ || !core_)
     return;
   const auto at = now();
+  lapses_.observe(active_node() == core_->self() && !core_->status().transferring, holds_lease(), at);
   auto verdict = health_.judge(facts_of_health(at), at);
   if (const auto illness = msg::rule_name(verdict.rule); illness != own_.illness) {
     own_.illness = illness;
@@ -218,7 +222,8 @@ std::optional<role_move> consensus_impl::move_by_rules(bool activated) const {
     if (digest && digest->leaves_for == "asked") // a person who names a member that kept ending knows better
       present.activated = true;
     const bool ready = has_acknowledged(one) && can_take_over(one, config_.limits);
-    present.others.push_back({one.peer.id, std::move(digest), ready, one.peer.behind, one.priority, one.services});
+    present.others.push_back({one.peer.id, std::move(digest), ready, one.peer.behind, one.priority, one.services,
+                              link_verdict_.better.contains(to_string(one.peer.id))});
   }
   return role_rules(present, config_.memory->moves, now());
 }
@@ -248,7 +253,8 @@ bool consensus_impl::hands_over_by_rule(const activation_facts& facts) {
           : own_figures_;
   msg::log_line("hand_over").with("term", core_->term().value).with("reason", reason).warn();
   announce_leaving(move->cause, reason);
-  begin_transfer(next_context_++, move->successor, config_.limits.election_timeout_max);
+  const auto retransmissions = msg::rule_number(move->cause) == rule_of_links ? lossy_hand_over : raft::duration{0};
+  begin_transfer(next_context_++, move->successor, config_.limits.election_timeout_max + retransmissions);
   return true;
 }
 
@@ -258,6 +264,8 @@ std::string consensus_impl::objection_to(raft::node_id target) const {
   // It would hand the role straight back.
   if (digest != nullptr && !digest->illness.empty() && offers_more(own_, *digest))
     return "that member is unhealthy (rule " + digest->illness + "); see holdfast ha doctor";
+  if (digest != nullptr && digest->shows(rule_of_links) && own_.illness.empty() && !own_.draining)
+    return "that member has worse links than another (rule R15); see holdfast status";
   if (digest == nullptr || !digest->draining)
     return {};
   return "that member is drained; end its drain first, or name another member";

@@ -56,14 +56,31 @@ cluster_view consensus_impl::view() const {
 }
 
 void consensus_impl::spread_view() {
-  if (core_->members().members.size() < 2)
-    return;
   const auto known = view();
+  judge_links(known);
+  if (known.front().links.empty())
+    return;
   for (const auto& [id, peer] : peers_) {
     const auto receiver = to_string(id);
     send(config_.digests, msg::summary_atom::value, receiver, msg::encode_summaries(summaries_for(receiver, known)));
   }
   send(config_.digests, msg::measure_atom::value);
+}
+
+/// The loss at a member of an earlier release is unknown, and that member would not pass the role on.
+void consensus_impl::judge_links(const cluster_view& known) {
+  std::set<std::string> voters;
+  std::set<std::string> candidates;
+  for (const auto& member : core_->members().members) {
+    if (!member.voter)
+      continue;
+    voters.insert(to_string(member.id));
+    const auto summary = summaries_.fresh(member.id, now());
+    if (summary && !member.observer && standing_of(summary->digest, vip_.managed) <= standing::ill)
+      candidates.insert(summary->id);
+  }
+  link_verdict_ = core_->members().is_voter(core_->self()) ? compare_links(known, voters, candidates, lapses_.is_repeated())
+                                                           : link_verdict{};
 }
 
 void consensus_impl::take_summaries(const std::string& bytes) {

@@ -1,5 +1,6 @@
 #include "actors/consensus/own_health.hpp"
 
+#include "actors/consensus/link_rule.hpp"
 #include "actors/consensus/role_rules.hpp"
 #include "store/clock_offsets.hpp"
 
@@ -32,6 +33,8 @@ constexpr auto failed_check_is_remembered = std::chrono::seconds(7);
 constexpr auto file_root_unstable_for = std::chrono::seconds(10);
 /// Longer than a digest stays fresh: when all clocks are set at once, each member sees its own change first.
 constexpr auto wrong_clock_for = std::chrono::seconds(3);
+/// Members notice a member that fails or returns at different moments, up to a second and a half apart.
+constexpr auto worse_links_for = std::chrono::milliseconds(2500);
 
 void show_sign(health_verdict& out, unsigned rule) {
   out.signs = static_cast<std::uint16_t>(out.signs | 1U << rule);
@@ -185,6 +188,8 @@ health_verdict own_health::judge(const health_facts& facts, raft::instant now) {
   judge_loop(facts, now, out);
   judge_syncs(facts, now, out);
   judge_disk_wait(facts, now, out);
+  if (has_lasted(badly_linked_since_, !facts.link_trouble.empty(), now, worse_links_for))
+    name_illness(out, rule_of_links, facts.link_trouble);
   return out;
 }
 

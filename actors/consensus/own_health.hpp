@@ -40,6 +40,7 @@ struct health_facts {
   msg::listener_faults listeners{};
   std::vector<std::chrono::milliseconds> clock_offsets{}; ///< of the other voters that are heard
   std::optional<std::chrono::milliseconds> median_offset{}; ///< of one of them for which has_median_clock() holds
+  std::string link_trouble{};  ///< why another member has better links; empty: none has
 };
 
 struct health_verdict {
@@ -105,6 +106,7 @@ private:
   std::deque<late_second> seconds_; ///< of the last ten, those in which the loop turned
   std::optional<raft::instant> slow_since_;
   std::optional<raft::instant> late_since_;
+  std::optional<raft::instant> badly_linked_since_;
   std::optional<raft::instant> outvoted_since_;
   std::optional<std::chrono::milliseconds> clock_error_; ///< while the clock is faulty
   raft::instant running_since_; ///< the end of the process's last pause

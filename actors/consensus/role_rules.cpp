@@ -1,5 +1,7 @@
 #include "actors/consensus/role_rules.hpp"
 
+#include "actors/consensus/link_rule.hpp"
+
 #include <algorithm>
 #include <array>
 #include <chrono>
@@ -65,7 +67,7 @@ bool is_better_off(const role_situation& present, const role_candidate& other, u
     return offers_more(*other.digest, present.own);
   if (loses_duty(rule) && its == standing::ill) // the sign of R1 or R2 may be that of another actor
     return offers_more(*other.digest, present.own) && (!is_outage(rule) || !other.digest->shows(rule));
-  if (its != standing::well)
+  if (its != standing::well || (rule == rule_of_links && !other.better_links))
     return false;
   if (rule == 0)
     return true;

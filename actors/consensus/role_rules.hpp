@@ -51,6 +51,7 @@ struct role_candidate {
   std::uint64_t behind = 0;                 ///< entries
   std::uint64_t priority = 0;
   std::uint32_t services = 0; ///< that it has files for
+  bool better_links = false;  ///< see compare_links()
 };
 
 /// The changes of the active member that this member saw. Every member keeps them, for each move is another one's decision.

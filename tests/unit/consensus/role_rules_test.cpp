@@ -283,11 +283,12 @@ TEST_CASE("of 10,000 random digests none moves the role to a member that is as i
   for (int round = 0; round < 10'000; ++round) {
     role_situation present{random_digest(), one_in(2), one_in(2), {}};
     for (int number = 2; number < 6; ++number)
-      present.others.push_back({voter_id(number), random_digest(), !one_in(5), dice() % 9});
+      present.others.push_back({voter_id(number), random_digest(), !one_in(5), dice() % 9, 0, 0, !one_in(3)});
     const auto move = role_rules(present, {}, {1});
     for (const auto& other : present.others) {
       const bool perfect =
-          other.ready && badness(*other.digest) == 0 && other.digest->fit && other.digest->signs == 0;
+          other.ready && badness(*other.digest) == 0 && other.digest->fit && other.digest->signs == 0 &&
+          (other.better_links || present.own.illness != "R15");
       REQUIRE((move || !perfect || present.own.illness.empty()));
       if (!move || other.id != move->successor)
         continue;

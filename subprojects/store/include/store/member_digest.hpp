@@ -45,14 +45,14 @@ namespace holdfast::msg {
 
 /// Why a member gives the active role away: the health rules (docs/operate/failover.md); it is drained; a person or a stop asked
 /// for it; it has no room for files, or lacks some; its daemon keeps ending; another member has a higher priority.
-inline constexpr std::array<std::string_view, 20> move_causes = {
+inline constexpr std::array<std::string_view, 21> move_causes = {
     "",    "R1",  "R2",  "R3",    "R4",    "R5",    "R6",      "R7",       "R8", "R9",
-    "R10", "R11", "R12", "drain", "asked", "files", "crashes", "priority", "R13", "R14"};
+    "R10", "R11", "R12", "drain", "asked", "files", "crashes", "priority", "R13", "R14", "R15"};
 /// The cause of a change of the active member that the one before did not announce: it died, or was cut off.
 inline constexpr std::string_view cause_lost = "lost";
-inline constexpr unsigned rule_count = 14;
+inline constexpr unsigned rule_count = 15;
 
-/// 1 to 14 for "R1" to "R14"; 0 for everything else.
+/// 1 to 15 for "R1" to "R15"; 0 for everything else.
 [[nodiscard]] unsigned rule_number(std::string_view cause);
 /// The inverse; empty for 0.
 [[nodiscard]] std::string_view rule_name(unsigned rule);
@@ -66,7 +66,7 @@ struct member_digest {
   std::uint64_t disk_size = 0;    ///< bytes; 0: not known
   std::uint32_t crashes = 0;      ///< how often its daemon ended by itself in the last ten minutes
   std::string version;            ///< of the program that runs; empty: not known
-  std::string illness;       ///< the rule (R1 to R14) that would move the active role off it; empty: none
+  std::string illness;       ///< the rule (R1 to R15) that would move the active role off it; empty: none
   bool cannot_serve = false; ///< the illness is one with which it serves nobody
   std::uint16_t signs = 0;   ///< bit N: it shows the sign of rule N, perhaps not for long enough yet
   bool holding = false;      ///< the virtual address is on it

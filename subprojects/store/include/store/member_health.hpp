@@ -35,7 +35,7 @@ void inline_fields(std::optional<Group>& group, auto&& map) {
 /// Holds names, because a later release may know more parts and rules.
 struct fault_report {
   std::string part{};
-  std::string rule{};   ///< R1 to R14; empty: not known
+  std::string rule{};   ///< R1 to R15; empty: not known
   std::string reason{}; ///< a digest carries none
   static void fields(auto& self, auto&& map) {
     map("Part", self.part, "Rule", self.rule, "Reason", self.reason);
@@ -200,7 +200,8 @@ struct peer_health {
     map("Observer", self.observer, "Votes", self.votes, "WithoutConsole", self.without_console);
     map("Version", self.version, "Silent", self.silent, "ClockOffsetUs", self.clock_offset_us);
     map("ClockErrorUs", self.clock_error_us, "Holding", self.holding, "SyncP99Us", self.sync_p99_us);
-    map("SlowDisk", self.slow_disk, "ServiceCounts", self.services, "Links", self.links, "Active", self.active_id);
+    map("SlowDisk", self.slow_disk, "ServiceCounts", self.services, "Links", self.links, "Active",
+        self.active_id);
     capability::fields(self.able, map);
   }
 };
@@ -450,7 +451,9 @@ struct member_health {
   }
 
   /// See node_status::holds_role().
-  [[nodiscard]] bool holds_role() const { return !consensus_id.empty() && consensus.active_id == consensus_id; }
+  [[nodiscard]] bool holds_role() const {
+    return !consensus_id.empty() && consensus.active_id == consensus_id;
+  }
   [[nodiscard]] bool is_unresponsive(part actor) const {
     return std::ranges::count(unresponsive, duty_table::row(actor).name) > 0;
   }
