@@ -162,6 +162,7 @@ struct files_fitness {
   std::vector<raft::node_id> whole; ///< other voters that lack nothing, heard of within 1 s
   std::vector<raft::node_id> roomy; ///< those of them that have room for more
   std::string root_trouble{};       ///< why the file root cannot be used; empty: it can
+  bool root_stalled = false;        ///< a call to it waits, but not long enough to count as a failure
   bool operator==(const files_fitness&) const = default;
 };
 

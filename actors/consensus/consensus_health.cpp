@@ -50,6 +50,7 @@ health_facts consensus_impl::facts_of_health(raft::instant at) const {
   health_facts out;
   out.actors = actors_;
   out.file_root_trouble = files_.root_trouble;
+  out.file_root_stalled = files_.root_stalled;
   out.diverged = diverged_;
   out.disk_full = disk_full_;
   out.low_space = low_space_;

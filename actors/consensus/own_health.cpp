@@ -242,6 +242,8 @@ void own_health::judge_file_root(const health_facts& facts, raft::instant now, h
   } else if (now < file_root_unstable_until_) {
     out.unstable.add(msg::part::file_root);
   }
+  if (facts.file_root_stalled)
+    name_illness(out, 13, "its file root does not respond");
 }
 
 void own_health::judge_check(const health_facts& facts, raft::instant now, health_verdict& out) {

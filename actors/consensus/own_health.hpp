@@ -41,6 +41,7 @@ struct health_facts {
   std::vector<std::chrono::milliseconds> clock_offsets{}; ///< of the other voters that are heard
   std::optional<std::chrono::milliseconds> median_offset{}; ///< of one of them for which has_median_clock() holds
   std::string link_trouble{};  ///< why another member has better links; empty: none has
+  bool file_root_stalled = false;
 };
 
 struct health_verdict {

@@ -82,6 +82,7 @@ void file_service::watch_root() {
   const auto now = runtime::clock::now();
   if (state.monitor && !state.failure_handled) {
     state.hang.observe(now, state.monitor->activity());
+    current_->set_root_stalled(state.hang.is_stalled());
     if (state.hang.is_hung())
       state.monitor->fail({root_failure::cause::hang, config_.file_root + ": the disk does not respond"});
     handle_failure();

@@ -46,6 +46,7 @@ public:
   void succeed(const transfer& before);
   /// With a reason, this object only reports it and relays downloads; attach an empty_root(). `hung`: even reads may block.
   void set_root_trouble(const std::string& reason, bool hung);
+  void set_root_stalled(bool stalled) { facts_.root_stalled = stalled; }
   void describe_state(runtime::actor_state& out) const;
   [[nodiscard]] msg::file_refusal not_ready() const;
 

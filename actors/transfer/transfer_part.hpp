@@ -32,6 +32,7 @@ struct transfer_facts {
   /// `own` (blob_care and file_table), `bad` (blob_care), `strangers`, `aside`, `aside_directory`, `names_clash`,
   /// `shares_tree_with` (tree_keeper), all others (transfer, transfer_links, puller, upload_book).
   msg::files_status status;
+  bool root_stalled = false; ///< see hang_detector::is_stalled() (transfer)
   std::map<std::string, msg::files_state> heard; ///< by raft id, as each member said (transfer_links)
   std::map<std::string, std::chrono::steady_clock::time_point> heard_at; ///< the same (transfer_links)
   std::map<std::string, std::chrono::microseconds> round_trips; ///< of idle links, by raft id (link_pace)

@@ -159,6 +159,7 @@ void transfer_links::tell() {
 void transfer_links::tell_consensus(instant now) {
   msg::files_fitness fitness;
   fitness.root_trouble = facts_.status.root_trouble;
+  fitness.root_stalled = facts_.root_stalled;
   fitness.lacks = !facts_.setup->alone && facts_.status.own.missing > 0;
   fitness.full = !facts_.setup->alone && facts_.status.own.full;
   for (const auto& member : facts_.setup->members) {

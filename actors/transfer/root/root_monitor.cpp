@@ -42,7 +42,7 @@ disk_activity root_monitor::activity() const {
   std::unique_lock lock(mutex_);
   if (bounded_calls_.empty())
     return {};
-  disk_activity out{*bounded_calls_.begin(), syncs_};
+  disk_activity out{*bounded_calls_.begin(), syncs_, syncs_};
   const auto device = device_;
   lock.unlock();
   out.progress += completed_requests(device);

@@ -25,11 +25,12 @@ void hang_detector::observe(instant now, const disk_activity& seen) {
       std::min<instant::duration>(now - std::exchange(observed_, now), std::chrono::seconds(1));
   const auto before = std::exchange(last_, seen);
   if (seen.oldest_call == 0 || seen.oldest_call != before.oldest_call) {
-    waited_ = quiet_ = {};
+    waited_ = quiet_ = unsynced_ = {};
     return;
   }
   waited_ += passed;
   quiet_ = seen.progress == before.progress ? quiet_ + passed : instant::duration::zero();
+  unsynced_ = seen.syncs == before.syncs ? unsynced_ + passed : instant::duration::zero();
 }
 
 bool hang_detector::is_hung() const {

@@ -17,6 +17,7 @@ struct disk_activity {
   std::uint64_t oldest_call = 0;
   /// Changes whenever a sync or a request of the block device completes.
   std::uint64_t progress = 0;
+  std::uint64_t syncs = 0; ///< the part of `progress` that is due to this program
 };
 
 /// Tells a hung disk from a slow one. It needs an observation at least once a second.
@@ -30,14 +31,17 @@ public:
 
   void observe(instant now, const disk_activity& seen);
   [[nodiscard]] bool is_hung() const;
+  /// A call has waited for a second, and no other has completed a sync meanwhile. It may still return.
+  [[nodiscard]] bool is_stalled() const { return unsynced_ >= std::chrono::milliseconds(900); }
   /// The same call was running at the last two observations.
   [[nodiscard]] bool is_waiting() const { return waited_ > instant::duration::zero(); }
 
 private:
   disk_activity last_;
   instant observed_;
-  instant::duration waited_{}; ///< for last_.oldest_call
-  instant::duration quiet_{};  ///< of waited_: since the last progress
+  instant::duration waited_{};   ///< for last_.oldest_call
+  instant::duration quiet_{};    ///< of waited_: since the last progress
+  instant::duration unsynced_{}; ///< of waited_: since the last sync
 };
 
 /// A root that passes the probe but fails under real requests would otherwise move in and out of service every second.

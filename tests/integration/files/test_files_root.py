@@ -5,6 +5,7 @@ import os
 import signal
 import struct
 import subprocess
+import time
 
 import pytest
 
@@ -16,7 +17,7 @@ from host_tools import findings, mounted, wait_finding
 from input_tools import equal
 from pair_tools import pair, wait_whole
 from recovery_tools import Operator, content, download, is_active, upload
-from timing import SOAK
+from timing import SOAK, figure
 
 pytestmark = [pytest.mark.heavy, pytest.mark.root, pytest.mark.usefixtures("own_mounts")]
 
@@ -257,6 +258,26 @@ def test_hung_disk(place):
         succeeds("fsfreeze", "-u", root)
         wait_recovered(victim, files)
         expect_no_damage(cluster.nodes)
+    finally:
+        succeeds("fsfreeze", "-u", root)
+        succeeds("umount", "--lazy", root)
+
+
+def test_stalled_root_moves_the_role(place):
+    """It does so long before the root counts as failed."""
+    cluster = Cluster(place, extra=STEADY)
+    victim, root = cluster.nodes[0], root_of(cluster.nodes[0])
+    mount_image(new_image(place.path / "disk.img"), root)
+    try:
+        expect(cluster.form().active() is victim, "another member is active")
+        store(victim, {}, "files/before", 200_000)
+        subprocess.run(["fsfreeze", "-f", root], check=True)
+        began = time.monotonic()
+        successor = wait_for(lambda: next(filter(is_active, cluster.nodes[1:]), None), 60, "the role to move")
+        figure("a stuck file root: the role moves after", time.monotonic() - began, at_most=5)
+        store(successor, {}, "files/after", 200_000)
+        moved = wait_for(lambda: [one for one in journal_of(successor) if "active role moved" in one["Text"]], 20, "the record")
+        expect("by rule R13: its file root does not respond" in moved[0]["Text"], moved)
     finally:
         succeeds("fsfreeze", "-u", root)
         succeeds("umount", "--lazy", root)

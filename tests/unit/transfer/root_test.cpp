@@ -71,6 +71,18 @@ TEST_CASE("a pause of the process is not a hung disk") {
   CHECK_FALSE(detector.is_hung());
 }
 
+TEST_CASE("a root is stalled while a call waits and no sync completes, whatever else the device does") {
+  hang_detector detector;
+  const hang_detector::instant start(1h);
+  detector.observe(start, {1, 0, 0});
+  detector.observe(start + 1s, {1, 5, 1});
+  CHECK_FALSE(detector.is_stalled());
+  detector.observe(start + 2s, {1, 9, 1});
+  CHECK((detector.is_stalled() && !detector.is_hung()));
+  detector.observe(start + 3s, {2, 9, 1});
+  CHECK_FALSE(detector.is_stalled());
+}
+
 TEST_CASE("the file system of a path is that of the topmost, longest mount point above it") {
   const auto at = [](const char* path) {
     std::istringstream mountinfo("30 20 8:17 / /srv/boot\\040files rw - ext4 /dev/sdb1 rw\n"
