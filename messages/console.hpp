@@ -34,6 +34,7 @@ struct health_query {
 struct standing_finding {
   std::string_view rule; ///< a literal
   std::string severity;
+  std::string_view cause{}; ///< the rule of the finding that it follows from; empty: none
 };
 
 using time_buckets = std::array<std::uint32_t, 100>; ///< a snapshot of runtime::time_histogram
@@ -95,9 +96,12 @@ struct finding_change {
   std::string remedy;
   std::int64_t since_ms = 0;
   std::int64_t ended_ms = 0;
+  std::string_view cause_rule{}; ///< a literal; empty: it follows from no other finding
+  std::string cause_member{};
   static void fields(auto& self, auto&& map) {
     map("Rule", self.rule, "Severity", self.severity, "Member", self.member, "MemberName", self.member_name,
         "What", self.what, "Remedy", self.remedy, "Since", self.since_ms, "Ended", self.ended_ms);
+    map("Cause", self.cause_rule, "CauseMember", self.cause_member);
   }
 };
 

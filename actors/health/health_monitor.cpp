@@ -31,7 +31,8 @@ std::chrono::nanoseconds cpu_of_process() {
 
 msg::finding_change change_of(const findings::told_finding& told) {
   return {told.found.rule->id, to_string(told.found.how), told.found.member, told.member_name,
-          told.found.what,     told.found.remedy,         told.since_ms,     told.ended_ms};
+          told.found.what,     told.found.remedy,         told.since_ms,     told.ended_ms,
+          told.found.cause_rule, told.found.cause_member};
 }
 
 void note_in_journal(const findings::told_finding& told) {
@@ -45,6 +46,8 @@ void note_in_journal(const findings::told_finding& told) {
   line.with("severity", to_string(told.found.how)).with("text", what);
   if (began && !told.found.remedy.empty())
     line.with("advice", told.found.remedy);
+  if (!told.found.cause_rule.empty())
+    line.with("cause", told.found.cause_rule);
   if (told.found.how == findings::severity::note)
     return line.info();
   line.journal("finding " + std::string(told.found.rule->id) +
@@ -166,6 +169,8 @@ msg::member_counters health_monitor::count() {
   if (looked_ >= trends_due_) {
     trends_due_ = looked_ + judged_every - tick_slack;
     record_.trends.look(rows, health_->consensus.disk_free, looked_, msg::wall_ms());
+    if (!health_->is_unresponsive(msg::part::vip))
+      record_.trends.note_lapses(health_->vip.counters.lapsed, looked_);
   }
   const auto now_ns = steady::now().time_since_epoch().count();
   for (std::size_t at = 0; at < cards.size(); ++at) {
@@ -266,7 +271,7 @@ boost::asio::awaitable<msg::health_answer_ptr> health_monitor::answer(msg::healt
   if (query.sample)
     out.sample = sample_;
   for (const auto& told : record_.book.after(0))
-    out.standing.push_back({told.found.rule->id, to_string(told.found.how)});
+    out.standing.push_back({told.found.rule->id, to_string(told.found.how), told.found.cause_rule});
   out.clock_offset_us = clock_.offset_us;
   out.clock_error_us = clock_.error_us;
   co_return std::make_shared<const msg::health_answer>(std::move(out));

@@ -39,6 +39,12 @@ void trends::look(const std::vector<msg::actor_row>& actors, std::uint64_t disk_
     rooms_.pop_front();
 }
 
+void trends::note_lapses(std::uint64_t total, time_point now) {
+  for (auto counted = std::exchange(lapses_counted_, total).value_or(total); counted < total; ++counted)
+    lapses_.push_back(now);
+  std::erase_if(lapses_, [now](time_point at) { return now - at > std::chrono::minutes(1); });
+}
+
 /// By the slower half of the hour, so that one large upload is no trend.
 std::uint64_t trends::disk_full_in_s() const {
   if (rooms_.size() <= minutes_of_room / 2)
@@ -60,7 +66,7 @@ msg::health_trends trends::current() const {
     if (stuck || growing || !one.restarted.empty())
       rows.push_back({name, one.mailbox, stuck ? one.looks_still : 0, growing, one.restarted.size()});
   }
-  return {disk_full_in_s(), std::move(rows)};
+  return {disk_full_in_s(), std::move(rows), lapses_.size()};
 }
 
 std::int64_t trends::restarted_ms(const std::string& actor) const {

@@ -21,6 +21,9 @@ public:
   void look(const std::vector<msg::actor_row>& actors, std::uint64_t disk_free, time_point now,
             std::int64_t wall_ms);
 
+  /// `total`: how often the lease on the virtual IP has expired since the actor `vip` started.
+  void note_lapses(std::uint64_t total, time_point now);
+
   /// Only actors with a trend.
   [[nodiscard]] msg::health_trends current() const;
   /// When that actor was last seen restarted, since the Unix epoch; 0: never.
@@ -44,6 +47,8 @@ private:
 
   std::map<std::string, actor_trend> actors_;
   std::deque<room> rooms_; ///< one a minute, of the last hour
+  std::optional<std::uint64_t> lapses_counted_;
+  std::deque<time_point> lapses_; ///< of the last minute
 };
 
 } // namespace holdfast::node

@@ -160,6 +160,15 @@ void write_findings(text_writer& out, const std::vector<msg::standing_finding>& 
            "1 while this member has a finding of that rule; see `holdfast status` for the remedy.");
   for (const auto& [rule, severity] : standing)
     out.value("holdfast_finding", {{"rule", rule}, {"severity", severity}}, "1");
+  std::set<std::pair<std::string_view, std::string_view>> explained;
+  for (const auto& one : findings) {
+    const auto is_unexplained = [&one](const auto& other) { return other.rule == one.rule && other.cause.empty(); };
+    if (std::ranges::none_of(findings, is_unexplained))
+      explained.emplace(one.rule, one.cause);
+  }
+  out.head("holdfast_finding_cause", "gauge", "1 while this member's findings of that rule follow from another finding.");
+  for (const auto& [rule, cause] : explained)
+    out.value("holdfast_finding_cause", {{"rule", rule}, {"cause", cause}}, "1");
 }
 
 void write_process_metrics(text_writer& out) {

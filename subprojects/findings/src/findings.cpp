@@ -105,6 +105,8 @@ public:
 
   std::vector<finding> run() {
     const bool majority = !paired(members_) && look_at_quorum();
+    const auto leader_id = leader_ != nullptr ? leader_->id : active_;
+    examine_links(members_, leader_id, out_);
     look_at_moves();
     look_at_versions();
     look_at_gate();
@@ -127,7 +129,7 @@ public:
       look_at_member(member, majority);
     std::stable_sort(out_.begin(), out_.end(),
                      [](const finding& a, const finding& b) { return a.how > b.how; });
-    return with_names(one_for_each(std::move(out_)), members_);
+    return with_names(with_causes(one_for_each(std::move(out_)), leader_id), members_);
   }
 
 private:
@@ -146,25 +148,44 @@ private:
                  "base root (wal and wal.damaged-*). Check the memory, disk and version of an inconsistent "
                  "member, remove it and enroll it again, which replays the log; with a consistent majority "
                  "the rest recover automatically");
-    look_at_progress(member);
+    if (!member.cut_off)
+      look_at_progress(member);
     if (reports_expired_token(member.error))
       return; // it responds, and the clock is the finding
     // What follows from it (its links, its lag, that no spare is left) is no finding of its own.
-    if (member.heard && !member.error.empty())
-      return add("member-away", severity::error, member.id,
-                 "does not respond at " + member.address +
-                     ", although other members hear it: " + member.error,
-                 "check that its daemon is running and its API address is reachable from here");
+    if (!member.error.empty() || member.cut_off)
+      add_absence(member, majority);
     if (!member.error.empty())
-      return add("member-away", severity::error, member.id,
-                 (member.second_hand ? "is unreachable: " : "does not respond at " + member.address + ": ") +
-                     member.error + (majority && !spare_ ? "; one more failure stops all writes" : ""),
-                 "check that its daemon is running and its address is reachable" +
-                     (majority ? "; if the member is permanently lost: holdfast system ha remove " + member.id
-                               : ""));
-    look_at_lag(member);
+      return;
+    if (!member.cut_off)
+      look_at_lag(member);
     if (!member.second_hand)
       examine_member(member, members_, out_);
+  }
+
+  /// Removal is suggested only if nothing shows that the member runs.
+  void add_absence(const examined_member& member, bool majority) {
+    const auto add_away = [&](std::string what, std::string remedy) {
+      add("member-away", severity::error, member.id, std::move(what), std::move(remedy));
+    };
+    const std::string margin = majority && !spare_ ? "; one more failure stops all writes" : "";
+    const std::string check_network = "check the firewalls and routes between its host and the other members";
+    const std::string check_daemon = "check that its daemon is running and its address is reachable";
+    const auto gets_attempts = [&member](const examined_member& one) {
+      return link_of(one, member.id).quality.condition == msg::link_condition::blocked;
+    };
+    if (member.cut_off)
+      add_away("is running, but cut off from the other members" + margin, check_network);
+    else if (member.heard)
+      add_away("does not respond at " + member.address + ", although other members hear it: " + member.error,
+               "check that its daemon is running and its API address is reachable from here");
+    else if (std::ranges::any_of(members_, gets_attempts))
+      add_away("is running, but cut off: its connection attempts arrive, and the replies do not" + margin, check_network);
+    else if (member.second_hand && !majority)
+      add_away("is unknown from here: " + member.error, check_daemon);
+    else
+      add_away((member.second_hand ? "is unreachable: " : "does not respond at " + member.address + ": ") + member.error + margin,
+               check_daemon + (majority ? std::string(removal_advice) + member.id : ""));
   }
 
   void look_at_moves() {
@@ -181,18 +202,21 @@ private:
   bool look_at_quorum() {
     std::uint64_t voters = 0;
     std::uint64_t term = 0;
-    std::string active;
     std::size_t answering = 0;
+    std::size_t cut_off = 0;
     for (const auto& member : members_) {
-      if (!member.error.empty() && !member.heard)
+      const auto& consensus = member.health.consensus;
+      const bool votes = consensus.role != "learner" && !member.health.able.is_faulty(msg::part::consensus);
+      cut_off += member.cut_off && votes ? 1 : 0;
+      if (!is_in_reach(member))
         continue;
-      const bool votes =
-          member.health.consensus.role != "learner" && !member.health.able.is_faulty(msg::part::consensus);
       answering += votes ? 1 : 0;
-      if (const auto own = member.health.consensus.term; own >= term) {
-        term = own;
-        voters = std::max(voters, member.health.consensus.voters);
-        active = member.health.consensus.active_id.empty() ? active : member.health.consensus.active_id;
+      if (consensus.term >= term) {
+        term = consensus.term;
+        voters = std::max(voters, consensus.voters);
+        active_ = consensus.active_id.empty() ? active_ : consensus.active_id;
+      } else if (active_.empty() && (member.second_hand || member.heard)) { // a summary has no term
+        active_ = consensus.active_id;
       }
     }
     if (voters == 0) {
@@ -211,7 +235,8 @@ private:
           fmt::format(
               "no quorum: {} of {} voting members are reachable, {} are needed; writes are unavailable",
               answering, voters, voters / 2 + 1),
-          members_.front().own_view && members_.front().health.joining
+          answering + cut_off > voters / 2 ? "repair the network between the members: a majority of them is running"
+          : members_.front().own_view && members_.front().health.joining
               ? "bring members back; this node has not finished joining, so it cannot replace them"
               : "bring members back, or use the side of the partition that has quorum; if a majority is "
                 "permanently lost, stop the remaining members and run on one of them: holdfast system ha "
@@ -219,7 +244,7 @@ private:
     const auto is_forming = [](const auto& error) { return error.event == "formation_waiting"; };
     if (std::ranges::any_of(members_.front().health.errors, is_forming))
       return majority; // it is about to get further members
-    if (majority && active.empty())
+    if (majority && active_.empty())
       add("no-active", severity::error, "", "no member is active, although a quorum is reachable",
           "wait a few seconds; if this persists, check the leader's log for the reason");
     if (voters < 3)
@@ -368,6 +393,7 @@ private:
   const std::vector<examined_member>& members_;
   const examined_member* leader_;
   std::uint64_t now_s_;
+  std::string active_; ///< ConsensusID, as any member in reach knows it
   bool spare_ = false; ///< one more voter may fail
   std::vector<finding> out_;
 };

@@ -145,6 +145,15 @@ bool has_actor_finding(const msg::member_health& health, part actor) {
          (health.trends && std::ranges::any_of(health.trends->actors, stuck));
 }
 
+bool has_stalled_disk(const msg::member_health& health) {
+  const auto is_stall = [](const msg::fault_report& fault) {
+    return fault.part == msg::duty_table::row(part::log_disk).name && fault.rule == "R4";
+  };
+  // A log writer that is suspended or has failed stalls the log too.
+  return std::ranges::any_of(health.able.faults, is_stall) &&
+         state_of(health, part::log_writer) == "running" && !health.able.is_faulty(part::log_writer);
+}
+
 bool shares_slow_storage(const examined_member& member, const std::vector<examined_member>& members) {
   const auto slow =
       std::ranges::count_if(members, [](const auto& one) { return has_vote(one) && has_slow_disk(one); });
@@ -154,8 +163,13 @@ bool shares_slow_storage(const examined_member& member, const std::vector<examin
 void examine_duties(const std::vector<examined_member>& members, std::vector<finding>& out) {
   look_at_storage(members, out);
   look_at_shared_faults(members, out);
-  for (const auto& member : members)
+  for (const auto& member : members) {
     look_at_digest(member, out);
+    if (is_in_reach(member) && has_stalled_disk(member.health) && !shares_slow_storage(member, members))
+      out.push_back({"slow-disk", severity::error, member.id,
+                     "its log writer does not respond: the disk is hung or very slow",
+                     "check the disk and the kernel log"});
+  }
 }
 
 } // namespace holdfast::findings

@@ -31,7 +31,6 @@ public:
     look_at_actors();
     look_at_trends();
     look_at_faults();
-    look_at_links();
     look_at_errors();
   }
 
@@ -110,7 +109,7 @@ private:
   }
 
   void look_at_disk() {
-    if (slow_storage_)
+    if (slow_storage_ || has_stalled_disk(health_)) // see examine_duties()
       return;
     const std::string remedy = "move the log to a faster or less busy disk";
     const auto lately = health_.consensus.sync_p99_us;
@@ -251,16 +250,6 @@ private:
       else
         add("error-persists", severity::error, "reports " + event + (reason.empty() ? "" : ": " + reason),
             advice.empty() ? "look for " + event + " in its log and fix the cause" : advice);
-    }
-  }
-
-  void look_at_links() {
-    for (const auto& row : health_.links) {
-      const auto other = std::ranges::find(members_, row.consensus_id, &examined_member::id);
-      const bool away = other != members_.end() && !other->error.empty(); // which is a finding already
-      if (!row.up && !away)
-        add("link-down", severity::warning, "has no link to member " + row.consensus_id + ": " + row.trouble,
-            "check that the consensus addresses reach one another both ways");
     }
   }
 

@@ -76,10 +76,14 @@ private:
           fmt::format("its host was paused {} times since it started, as for a VM snapshot",
                       vip_.counters.pauses),
           "no action needed if the pause was planned; drain a member before you pause its host");
-    if (const auto lost = vip_.counters.lapsed; lost > 0)
+    if (const auto lately = member_.health.trends.value_or(msg::health_trends{}).lapses; lately > 1)
+      add("address-history", severity::warning,
+          fmt::format("its lease expired {} times in the last minute, which released the virtual IP", lately),
+          "check the network between the members (`holdfast console links`) and the load of this host");
+    else if (const auto lost = vip_.counters.lapsed; lost > 0)
       add("address-history", severity::note,
           fmt::format("its lease expired {} times since it started, which released the virtual IP", lost),
-          "the host was overloaded or paused, or quorum was lost; no action needed if the cause is known");
+          "the network failed, or the host was overloaded or paused; no action needed if the cause is known");
   }
 
   void look_at_conflicts() {

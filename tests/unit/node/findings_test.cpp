@@ -122,7 +122,7 @@ TEST_CASE("doctor: lag, disk, clocks, versions, actors, links") {
   CHECK(severity_of(cluster(R"({"Actors":[{"Name":"api","State":"failed"}]})"), "actor api has failed") ==
         "error");
   CHECK(severity_of(cluster(R"({"Links":[{"ConsensusID":"b","Up":false,"Trouble":"refused"}]})"),
-                    "no link to member b: refused") == "warning");
+                    "cannot reach") == "warning");
   auto members = cluster();
   members[1].skew_ms = 9000;
   CHECK(severity_of(members, "ahead") == "none");

@@ -124,8 +124,8 @@ std::vector<finding> with_object_defects(context& c, std::vector<finding> found)
   } catch (const failure& error) {
     c.warnings()(std::string("stored objects were not all checked: ") + error.what());
   }
-  found.insert(std::ranges::find(found, findings::severity::note, &finding::how), defects.begin(),
-               defects.end());
+  const auto is_note = [](const finding& one) { return one.how == findings::severity::note && one.cause_rule.empty(); };
+  found.insert(std::ranges::find_if(found, is_note), defects.begin(), defects.end());
   return found;
 }
 
@@ -145,6 +145,8 @@ document report(const std::vector<examined_member>& members, const std::vector<f
     put("Name", name_of(members, found.member));
     put("What", found.what);
     put("Remedy", found.remedy);
+    put("Cause", std::string(found.cause_rule));
+    put("CauseMember", found.cause_member);
     rows.PushBack(row, alloc);
   }
   out.AddMember("Findings", rows, alloc);
@@ -163,6 +165,11 @@ void print_for_terminal(context& c, const document& whole_report) {
     *c.out << "\nno findings\n";
   for (const auto& row : whole_report["Findings"].GetArray()) {
     const auto member = name_of_member(row);
+    if (!text(row, "Cause").empty()) {
+      *c.out << printable_lines(fmt::format("  As a result, {} ({}): {}\n", text(row, "Rule"),
+                                            member.empty() ? "cluster" : member, text(row, "What")));
+      continue;
+    }
     *c.out << printable_lines(fmt::format("\n{}: {} ({})\n  {}\n", text(row, "Severity"), text(row, "Rule"),
                                           member.empty() ? "cluster" : member, text(row, "What")));
     if (const auto remedy = text(row, "Remedy"); !remedy.empty())

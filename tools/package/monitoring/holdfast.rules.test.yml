@@ -109,6 +109,19 @@ tests:
     - exp_labels: {severity: warning, cluster: site, instance: b, rule: slow-disk}
       exp_annotations: {summary: 'b: slow-disk', runbook: holdfast ha doctor}
 
+- name: a consequence does not ring beside its cause
+  interval: 15s
+  input_series:
+  - {series: 'holdfast_finding{cluster="site",instance="a",rule="link-down",severity="error"}', values: '1x8'}
+  - {series: 'holdfast_finding{cluster="site",instance="a",rule="member-stalled",severity="error"}', values: '1x8'}
+  - {series: 'holdfast_finding_cause{cluster="site",instance="a",rule="member-stalled",cause="link-down"}', values: '1x8'}
+  alert_rule_test:
+  - eval_time: 1m30s
+    alertname: HoldfastFinding
+    exp_alerts:
+    - exp_labels: {severity: critical, cluster: site, instance: a, rule: link-down}
+      exp_annotations: {summary: 'a: link-down', runbook: holdfast ha doctor}
+
 - name: five writes in a hundred are slow in one cluster; in the other one in a thousand, and all reads
   interval: 1m
   input_series:

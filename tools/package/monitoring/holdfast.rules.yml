@@ -34,12 +34,12 @@ groups:
     labels: {severity: warning}
     annotations: {summary: '{{ $labels.cluster }} had {{ $value }} elections within 15 minutes', runbook: holdfast journal}
   - alert: HoldfastFinding
-    expr: max by (cluster, instance, rule) (holdfast_finding{severity="error"}) == 1
+    expr: max by (cluster, instance, rule) (holdfast_finding{severity="error"} unless on (cluster, instance, rule) holdfast_finding_cause) == 1
     for: 30s
     labels: {severity: critical}
     annotations: {summary: '{{ $labels.instance }}: {{ $labels.rule }}', runbook: holdfast ha doctor}
   - alert: HoldfastWarning
-    expr: max by (cluster, instance, rule) (holdfast_finding{severity="warning"}) == 1
+    expr: max by (cluster, instance, rule) (holdfast_finding{severity="warning"} unless on (cluster, instance, rule) holdfast_finding_cause) == 1
     for: 10m
     labels: {severity: warning}
     annotations: {summary: '{{ $labels.instance }}: {{ $labels.rule }}', runbook: holdfast ha doctor}

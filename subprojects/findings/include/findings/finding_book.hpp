@@ -24,7 +24,7 @@ class finding_book {
 public:
   using time_point = std::chrono::steady_clock::time_point;
 
-  /// Takes all that holds now. Returns the findings that began or ended by that.
+  /// Takes all that holds now, in the order of examine(). Returns the findings that began or ended by that.
   std::vector<told_finding> note(std::vector<finding> holding, const std::vector<examined_member>& members,
                                  time_point now, std::int64_t wall_ms,
                                  hold_times holds = hold_times::applied);

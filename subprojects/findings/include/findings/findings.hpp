@@ -29,11 +29,12 @@ struct examined_member {
   std::int64_t answer_ms = 0; ///< how long the call took
   bool observer = false;
   bool second_hand = false; ///< `health` has only what another member knows of it
-  bool heard = false;       ///< it did not respond to the client, but another member receives its digests
+  bool heard = false;       ///< it did not respond to the client, but another member hears it
   bool own_view = false;    ///< it is the member that examines
   msg::shared_settings settings{};
   /// Whether `error` says that its state differs. Callers that leave it unset have the text searched.
   std::optional<bool> diverged{};
+  bool cut_off = false; ///< it runs, but on the smaller side of a partition
 };
 
 enum class severity : std::uint8_t { note, warning, error };
@@ -45,9 +46,20 @@ struct finding {
   std::string member; ///< ConsensusID; empty: the whole cluster
   std::string what;
   std::string remedy;
+  std::vector<std::string> peers{}; ///< ConsensusIDs at the other ends of the links that it is about
+  /// The finding that this one follows from, whose remedy it shares. Empty: it is a cause itself.
+  std::string_view cause_rule{};
+  std::string cause_member{};
 };
 
-/// The worst first, and one at most for each rule and member. `now_s`: seconds since the Unix epoch.
+/// Whether findings of that rule can explain others. They are shown first among those of the same severity.
+[[nodiscard]] bool can_be_cause(std::string_view rule);
+
+/// The part of the remedy of `member-away` that does not apply to a member that is known to run. Every release uses this text.
+inline constexpr std::string_view removal_advice = "; if the member is permanently lost: holdfast system ha remove ";
+
+/// The worst first, each followed by its consequences, and one at most for each rule and member.
+/// `now_s`: seconds since the Unix epoch.
 [[nodiscard]] std::vector<finding> examine(const std::vector<examined_member>& members, std::uint64_t now_s);
 
 /// The members as one of them sees them, itself first.

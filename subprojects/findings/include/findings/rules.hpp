@@ -31,6 +31,7 @@ inline constexpr rule rule_table[] = {
     {"nothing-known", an_election},
     {"member-away", a_moment},
     {"link-down", an_election},
+    {"link-lossy", a_moment, an_election},
     {"role-moves-often"},
     {"shared-fault", a_moment},
     {"version-mixed"},
