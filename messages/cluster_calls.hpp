@@ -123,10 +123,14 @@ struct hand_over_role {
   using reply = consensus_id;
   std::string to{};     ///< ConsensusID; empty: the best candidate
   bool dry_run = false; ///< only names the member that would take over
+  std::optional<std::string> user{};
+  std::optional<std::string> why{};
+  static void fields(auto& self, auto&& map) { map("Argument", self.to, "User", self.user, "Why", self.why); }
 };
 
 struct take_role {
   static constexpr std::string_view name = "take";
+  std::string user{};
 };
 
 struct is_fail_over_safe {

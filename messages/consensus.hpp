@@ -82,6 +82,13 @@ struct apply_batch {
 using apply_ptr = std::shared_ptr<const apply_batch>;
 
 /// This node's place in its cluster. Replay and the supervisor hear of every change.
+/// How the previous member stopped being active, as this member observed it.
+struct role_loss {
+  raft::node_id member; ///< nil: this member has seen none since its start
+  std::string cause{};  ///< see active_change
+  departure detail{};   ///< its `stopped_ms` lasts until the next activation, and is 0 before that
+};
+
 struct role_info {
   raft::role role = raft::role::follower;
   raft::term_t term;
@@ -90,13 +97,13 @@ struct role_info {
   raft::node_id active;       ///< nil: nobody is active in this term
   bool leader_silent = false; ///< a follower heard nothing of its leader for as long as the leader's lease
   bool disk_full = false;
-  bool handed_over = false; ///< this term began because the leader before told a member to take over
   /// Leader only, refreshed about every second: lowest durable index of the members that answer, and whether
   /// one of them is being fed a snapshot. What compaction looks at.
   bool has_followers = false;
   std::uint64_t slowest_match = 0;
   bool snapshot_being_sent = false;
   bool deletions_only = false; ///< this leader or a majority is low on disk space
+  role_loss previous{};        ///< before `active`, or the last one while there is none
 
   /// Unlike consensus_status::holds_activation(), it does not depend on the lease.
   [[nodiscard]] bool holds_activation() const { return !active.is_nil() && active == self; }
@@ -195,7 +202,9 @@ using consensus_actor = caf::typed_actor<
     caf::reacts_to<caf::tick_atom>, caf::replies_to<status_atom>::with<consensus_status>,
     caf::replies_to<members_atom, raft::membership_change>::with<admin_result>,
     /// Hand-over: target (nil: the best candidate), milliseconds until it is given up.
-    caf::replies_to<transfer_atom, raft::node_id, std::uint64_t>::with<admin_result>>;
+    caf::replies_to<transfer_atom, raft::node_id, std::uint64_t>::with<admin_result>,
+    /// The same, with the user and the reason.
+    caf::replies_to<transfer_atom, raft::node_id, std::uint64_t, std::string, std::string>::with<admin_result>>;
 
 /// log_writer: the one thread that touches `wal/` and `raft/`.
 using log_writer_actor = caf::typed_actor<

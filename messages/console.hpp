@@ -24,6 +24,7 @@ struct health_query {
   bool history = false;           ///< the numbers of the last half hour
   std::size_t past_entries = 0;   ///< so many of the journal's last entries, from its files
   std::int64_t past_since_ms = 0; ///< … and none from before this time
+  std::int64_t past_until_ms = INT64_MAX;
   /// Findings that changed since an answer with this place; 0: those that stand.
   std::optional<std::uint64_t> findings_after;
   std::optional<std::uint64_t>

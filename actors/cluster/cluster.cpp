@@ -73,6 +73,7 @@ void cluster::on_role(const msg::role_info& role) {
     records_.note_new_active();
   known_.role = role;
   routing_.show();
+  history_.note_role();
   held_.tell();
   poke();
 }

@@ -80,8 +80,8 @@ private:
   answer_t hand_on(msg::set_certificate call) { return certificate_.replace(std::move(call)); }
   answer_t hand_on(msg::remove_member call) { return commands_.remove(std::move(call)); }
   answer_t hand_on(msg::finish_upgrade call) { return gate_.finish(std::move(call)); }
-  answer_t hand_on(msg::hand_over_role call) { return hand_over_.transfer(std::move(call.to), call.dry_run); }
-  answer_t hand_on(msg::take_role) { return hand_over_.take_role(); }
+  answer_t hand_on(msg::hand_over_role call) { return hand_over_.transfer(std::move(call)); }
+  answer_t hand_on(msg::take_role call) { return hand_over_.take_role(std::move(call.user)); }
   answer_t hand_on(msg::is_fail_over_safe call) { return hand_over_.fail_over_safe(call.wait); }
   answer_t hand_on(msg::restart_node call) { return restarts_.restart(std::move(call)); }
   answer_t hand_on(msg::change_address call) { return address_.change(std::move(call)); }
@@ -126,6 +126,7 @@ private:
   trust_watch trust_watch_{tools_};
   life_cycle life_{tools_, [this] { return shared_from_this(); }};
   routing routing_{tools_, links_, trust_watch_, backups_, life_};
+  change_history history_{tools_};
   trust_exchange trust_{tools_};
   hand_over hand_over_{tools_, held_};
   member_commands commands_{tools_, runner_, hand_over_, held_};
@@ -142,7 +143,7 @@ private:
   own_addresses own_addresses_{tools_, enrolment_, links_, gate_};
   upkeep upkeep_{tools_,
                  {links_, routing_, vip_, held_, join_, admission_, records_, certificate_, repair_, copies_,
-                  backups_, own_addresses_, [this] {
+                  backups_, own_addresses_, history_, [this] {
                     compare_starts();
                     renew_trust();
                     note_upgrade();

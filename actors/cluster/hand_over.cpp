@@ -55,14 +55,15 @@ awaitable<msg::cluster_answer> hand_over::choose_successor(raft::node_id target)
                         " member is unreachable, behind, drained or unhealthy; see holdfast status");
 }
 
-awaitable<msg::cluster_answer> hand_over::transfer(std::string to, bool dry_run) {
+awaitable<msg::cluster_answer> hand_over::transfer(msg::hand_over_role call) {
+  const auto& to = call.to;
+  const bool dry_run = call.dry_run;
   const auto raw = co_await node_.status_for_command();
   if (!known_.state->consensus_enabled)
     co_return refused(outcome::conflict,
                       "This node is not in a cluster: there is no member to transfer the role to");
   if (dry_run && !raw.holds_activation())
     co_return refused(outcome::conflict, "The active role is moving already: see holdfast ha active");
-  const msg::hand_over_role call{to};
   const auto allowance = slow_disk_allowance(raw);
   if (!raw.holds_activation())
     co_return require_successor(co_await others_.relay(call, transfer_relay_wait + 2 * allowance), to);
@@ -86,8 +87,10 @@ awaitable<msg::cluster_answer> hand_over::transfer(std::string to, bool dry_run)
   }
   if (dry_run)
     co_return co_await choose_successor(target);
+  const auto user = call.user.value_or("");
+  const auto reason = call.why.value_or("");
   const auto done = co_await config_.ask->ask(config_.consensus, transfer_wait + allowance,
-                                              msg::transfer_atom::value, target, transfer_limit_ms);
+                                              msg::transfer_atom::value, target, transfer_limit_ms, user, reason);
   const auto why = done ? done.value->reason : done.error;
   const bool surely_not = done ? !done.value->unknown : done.status == runtime::ask_status::dead;
   if (!done && surely_not)
@@ -116,8 +119,8 @@ awaitable<msg::cluster_answer> hand_over::transfer(std::string to, bool dry_run)
   co_return require_successor(msg::cluster_answer::of(known_.to_consensus_id(after.active_id)), to);
 }
 
-awaitable<msg::cluster_answer> hand_over::take_role() {
-  return transfer(known_.state->consensus_id);
+awaitable<msg::cluster_answer> hand_over::take_role(std::string user) {
+  return transfer({.to = known_.state->consensus_id, .user = std::move(user)});
 }
 
 awaitable<msg::cluster_answer> hand_over::fail_over_safe(std::chrono::milliseconds wait) {

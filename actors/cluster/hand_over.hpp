@@ -10,10 +10,10 @@ class hand_over : cluster_part {
 public:
   hand_over(const cluster_tools& with, file_calls& held) : cluster_part(with), held_(held) {}
 
-  /// `to`: ConsensusID; empty: the best candidate. Answers with the new active's id.
-  answer_t transfer(std::string to, bool dry_run = false);
+  /// Answers with the new active's id.
+  answer_t transfer(msg::hand_over_role call);
   /// A passive asks for the role: the active hands it over to the one that asks.
-  answer_t take_role();
+  answer_t take_role(std::string user);
   /// Some ordinary member other than the active holds everything, at the latest after `wait`.
   answer_t fail_over_safe(std::chrono::milliseconds wait);
 

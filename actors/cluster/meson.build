@@ -12,7 +12,7 @@ cluster_sources = files('cluster.cpp', 'cluster_actor.cpp', 'commands/command_qu
   'operation/restarts.cpp', 'operation/turn_rules.cpp', 'own_files.cpp', 'own_node.cpp', 'own_record.cpp',
   'routing.cpp', 'setup/join_tokens.cpp', 'setup/node_setup.cpp', 'setup/preflight.cpp', 'setup/token_join.cpp',
   'snapshot.cpp', 'trust_exchange.cpp', 'trust_view.cpp',
-  'upkeep/backup_care.cpp', 'upkeep/certificate_rules.cpp',
+  'upkeep/backup_care.cpp', 'upkeep/certificate_rules.cpp', 'upkeep/change_history.cpp',
   'upkeep/cluster_certificate.cpp', 'upkeep/copied_members.cpp', 'upkeep/copies.cpp', 'upkeep/file_calls.cpp',
   'upkeep/member_records.cpp', 'upkeep/start_comparison.cpp', 'upkeep/state_repair.cpp', 'upkeep/trust_watch.cpp',
   'upkeep/upkeep.cpp', 'upkeep/vote_rules.cpp', 'vip_calls.cpp')

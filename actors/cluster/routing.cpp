@@ -1,7 +1,6 @@
 #include "actors/cluster/routing.hpp"
 
 #include "actors/cluster/own_record.hpp"
-#include "actors/runtime/clock.hpp"
 #include "net/peer/peer_hello.hpp"
 #include "util/ip_text.hpp"
 #include "util/log_line.hpp"
@@ -63,13 +62,10 @@ void routing::show() {
     journalled_.clear();
   } else if (now->clustered) {
     journal_members(now->known);
-    journal_active(now->active_id);
   }
   const auto before = config_.routing->get();
   if (before && *before == *now)
     return;
-  if (before)
-    note_active(*before, *now);
   config_.routing->set(std::move(now));
 }
 
@@ -99,53 +95,6 @@ void routing::journal_members(const std::vector<msg::routed_member>& now) {
     if (same != journalled_.end() && same->name == same->consensus_id)
       same->name = one.name;
   }
-}
-
-/// One entry for each term that has an active member.
-void routing::journal_active(const std::string& active_id) {
-  const auto term = known_.role.term.value;
-  if (active_id.empty() || (active_id == active_ && term == active_term_))
-    return;
-  // A newcomer hears who is active before its store has that member's name. A later look writes the entry.
-  if (active_id != known_.state->consensus_id && !known_.records().members.contains(active_id))
-    return;
-  const auto before = std::exchange(active_, active_id);
-  active_term_ = term;
-  const auto from = name_of_member(before, known_, config_);
-  const auto to = name_of_member(active_id, known_, config_);
-  const auto reason = known_.role.handed_over ? from + " transferred it"
-                      : before == known_.state->consensus_id
-                          ? "an election, because " + from + " lost quorum"
-                          : "an election, because " + from + " became unreachable";
-  msg::log_line("active_changed")
-      .with("member", active_id)
-      .with("name", to)
-      .with("term", term)
-      .journal(before.empty()        ? to + " is active"
-               : before == active_id ? to + " is active again after an election"
-                                     : "active role moved from " + from + " to " + to + ": " + reason)
-      .info();
-}
-
-/// LOG-01: operators of the system this one replaces look for these words; a line after them says that they
-/// are no fault.
-void routing::note_active(const msg::routing_view& before, const msg::routing_view& now) {
-  if (before.active_id.empty() || before.active || before.active_id == now.active_id || !now.clustered)
-    return;
-  if (!replication_lines_.allow(before.active_id, runtime::clock::now()))
-    return;
-  const auto api = ":" + std::to_string(config_.api_port);
-  const auto virtual_ip = net::url_host(net::without_prefix(known_.state->virt_addr));
-  msg::log_line("replication_interrupted")
-      .with("text", "Error during replication: read tcp " + known_.state->consensus_addr + "->" + virtual_ip +
-                        api + ": i/o timeout")
-      .warn();
-  msg::log_line("replication_interrupted_expected")
-      .with("member", before.active_id)
-      .with("term", known_.role.term.value)
-      .with("text", "expected during a failover or switchover: this node follows the next active node "
-                    "automatically; no action is needed")
-      .warn();
 }
 
 } // namespace holdfast::cluster

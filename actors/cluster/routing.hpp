@@ -5,7 +5,6 @@
 #include "actors/cluster/member_links.hpp"
 #include "actors/cluster/upkeep/backup_care.hpp"
 #include "actors/cluster/upkeep/trust_watch.hpp"
-#include "net/log_limiter.hpp"
 
 namespace holdfast::cluster {
 
@@ -24,18 +23,13 @@ private:
   [[nodiscard]] msg::member_row row_of(const msg::member_info& member) const;
   [[nodiscard]] msg::member_health health_facts() const;
   [[nodiscard]] std::vector<msg::routed_member> shown_members() const;
-  void note_active(const msg::routing_view& before, const msg::routing_view& now);
   void journal_members(const std::vector<msg::routed_member>& now);
-  void journal_active(const std::string& active_id);
 
   const member_links& links_;
   const trust_watch& trust_;
   const backup_care& backups_;
   life_cycle& life_;
-  net::log_limiter replication_lines_{std::chrono::seconds(1)};
   std::vector<msg::routed_member> journalled_;
-  std::string active_; ///< ConsensusID of the last one that was active
-  std::uint64_t active_term_ = 0;
 };
 
 } // namespace holdfast::cluster

@@ -6,6 +6,7 @@
 #pragma once
 
 #include "actors/consensus/activation.hpp"
+#include "actors/consensus/change_tracker.hpp"
 #include "actors/consensus/commit_news.hpp"
 #include "actors/consensus/digest_book.hpp"
 #include "actors/consensus/held_entries.hpp"
@@ -54,6 +55,7 @@ struct role_memory {
   std::string last_cause;
   msg::role_preferences preferences;
   raft::node_id removed; ///< this node's ID once its removal is committed; the daemon restores it from the disk
+  change_tracker changes;
 };
 
 struct consensus_config {
@@ -107,7 +109,7 @@ private:
   admin_promise expect_outcome(std::uint64_t context);
   void take_applied(std::uint64_t index, const msg::activation& active);
   admin_promise change_members(const raft::membership_change& change);
-  admin_promise hand_over_as_asked(raft::node_id target, std::uint64_t limit_ms);
+  admin_promise hand_over_as_asked(raft::node_id target, std::uint64_t limit_ms, const msg::departure& detail);
   /// Takes what another part says of this member's health.
   template <class Value>
   void heed(Value& known, Value told);
@@ -158,7 +160,7 @@ private:
   /// Judges this member anew, and tells the others when that is due.
   void examine();
   [[nodiscard]] health_facts facts_of_health(raft::instant at) const;
-  void announce_leaving(const std::string& cause, const std::string& figures);
+  void announce_leaving(const std::string& cause, const std::string& figures, const std::string& user = {});
   void spread_digest();
   void take_digest(const std::string& from, const std::string& bytes);
   void take_unreached(const std::string& active);
@@ -194,6 +196,8 @@ private:
   [[nodiscard]] cluster_view view() const;
   void spread_view();
   void judge_links(const cluster_view& known);
+  [[nodiscard]] std::optional<announcement> announcement_of(raft::node_id member) const;
+  void track_changes();
   void take_summaries(const std::string& bytes);
   /// In entries.
   [[nodiscard]] std::uint64_t lag_of(const raft::peer_status& follower) const;
@@ -276,7 +280,10 @@ private:
   std::string own_figures_;                  ///< of own_.illness
   raft::instant ill_since_;                  ///< of own_.illness
   std::string leaving_figures_;              ///< of own_.leaves_for
+  std::string leaving_user_;
+  raft::instant leaving_since_; ///< when writes stopped
   raft::instant leaving_until_;
+  raft::term_t leaving_term_;
   raft::term_t attempt_term_; ///< of the last hand-over by a rule
   priority_rule priority_;
   raft::term_t priority_term_; ///< of priority_

@@ -22,8 +22,6 @@ constexpr auto fitness_counts_for = std::chrono::seconds(2);
 constexpr auto unreached_counts_for = std::chrono::seconds(3);
 /// For so long a member whose digests have ended counts as faulty, and then as unknown.
 constexpr auto silence_counts_for = std::chrono::seconds(10);
-/// A change of the leader is put down to what the active member announced within this time.
-constexpr auto cause_counts_for = std::chrono::seconds(5);
 /// Writes wait while a hand-over is tried, so one that failed is not tried again at once.
 constexpr auto rest_after_an_attempt = std::chrono::seconds(5);
 /// Added to the time limit of a hand-over, whose messages TCP may have to repeat several times.
@@ -120,13 +118,20 @@ void consensus_impl::examine() {
   // The core gives up for a disk by itself, so the cause must be known before anybody decides anything here.
   if (own_.cannot_serve && config_.memory->active == core_->self())
     return announce_leaving(own_.illness, own_figures_);
-  if (at >= leaving_until_)
+  // Once the role is back, the reason for which it left must not explain a crash.
+  const bool is_back = !own_.leaves_for.empty() && core_->is_leader() && core_->term() > leaving_term_;
+  if (at >= leaving_until_ || is_back)
     own_.leaves_for.clear();
   spread_digest();
 }
 
-void consensus_impl::announce_leaving(const std::string& cause, const std::string& figures) {
-  own_.leaves_for = cause;
+void consensus_impl::announce_leaving(const std::string& cause, const std::string& figures, const std::string& user) {
+  if (std::exchange(own_.leaves_for, cause) != cause || !own_.cannot_serve) {
+    leaving_since_ = now() - (cause == "R4" ? core_->status().disk_wait : raft::duration{0});
+    next_digest_ = {};
+  }
+  leaving_term_ = core_->term();
+  leaving_user_ = user;
   leaving_figures_ = figures;
   leaving_until_ = now() + cause_counts_for;
   spread_digest();
@@ -281,11 +286,12 @@ void consensus_impl::note_active() {
   if (memory.cluster !=
       core_->cluster()) // a node that joins a cluster was the active one of its own until then
     memory.active = {};
+  track_changes();
   if (!memory.active.is_nil() && !state.leader.is_nil() && state.leader != memory.active) {
     const auto former = std::exchange(memory.active, {});
-    const auto* word = former == state.self ? &own_ : digests_.of(former, now(), cause_counts_for);
-    const bool announced = word != nullptr && !word->leaves_for.empty();
-    memory.last_cause = announced ? word->leaves_for : std::string(msg::cause_lost);
+    const auto leaving = announcement_of(former);
+    const bool announced = leaving.has_value();
+    memory.last_cause = announced ? leaving->cause : std::string(msg::cause_lost);
     memory.moves.note(memory.last_cause, now());
     if (former == state.self && announced && memory.last_cause != "asked")
       msg::log_line("role_moved")

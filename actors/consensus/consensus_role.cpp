@@ -99,7 +99,7 @@ void consensus_impl::tell_role() {
   role.leader_silent = silence_told_ = follows_silence();
   role.disk_full = disk_full_;
   role.deletions_only = deletions_only_ = lacks_space_for_writes();
-  role.handed_over = handed_term_ == state.term;
+  role.previous = config_.memory->changes.previous();
   role.slowest_match = state.durable.value;
   const auto silence = config_.limits.election_timeout_max;
   for (const auto& peer : core_->peers()) {

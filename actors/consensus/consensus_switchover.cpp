@@ -5,6 +5,21 @@
 
 namespace holdfast::consensus {
 
+consensus_impl::admin_promise consensus_impl::hand_over_as_asked(raft::node_id target, std::uint64_t limit_ms,
+                                                                 const msg::departure& detail) {
+  if (auto objection = objection_to(target); !objection.empty()) {
+    auto refused = make_response_promise<admin_promise>();
+    refused.deliver(msg::admin_result{false, std::move(objection)});
+    return refused;
+  }
+  const auto context = next_context_++;
+  auto promise = expect_outcome(context);
+  if (core_ && core_->is_leader() && !own_.cannot_serve)
+    announce_leaving("asked", detail.reason, detail.user);
+  begin_transfer(context, target, std::chrono::milliseconds(limit_ms));
+  return promise;
+}
+
 void consensus_impl::begin_transfer(std::uint64_t context, raft::node_id target, raft::duration limit) {
   if (!config_.clients || !vip_.holding || vip_.link_down || health_.requests_stand_still())
     return release_and_transfer(context, target, limit);

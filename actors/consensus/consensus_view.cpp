@@ -28,6 +28,9 @@ msg::member_summary consensus_impl::own_summary() const {
                           .active_id = active.is_nil() ? "" : to_string(active),
                           .durable_index = core_->status().durable.value,
                           .digest = own_};
+  if (!own_.leaves_for.empty())
+    out.leaving = {leaving_user_, leaving_figures_,
+                   static_cast<std::uint32_t>((now() - leaving_since_) / std::chrono::milliseconds(1))};
   const auto& members = core_->members().members;
   const auto followers = core_->peers();
   for (std::size_t at = 0; at < members.size(); ++at) {
@@ -62,7 +65,8 @@ void consensus_impl::spread_view() {
     return;
   for (const auto& [id, peer] : peers_) {
     const auto receiver = to_string(id);
-    send(config_.digests, msg::summary_atom::value, receiver, msg::encode_summaries(summaries_for(receiver, known)));
+    send(config_.digests, msg::summary_atom::value, receiver,
+         msg::encode_summaries(summaries_for(receiver, known)));
   }
   send(config_.digests, msg::measure_atom::value);
 }
@@ -79,13 +83,37 @@ void consensus_impl::judge_links(const cluster_view& known) {
     if (summary && !member.observer && standing_of(summary->digest, vip_.managed) <= standing::ill)
       candidates.insert(summary->id);
   }
-  link_verdict_ = core_->members().is_voter(core_->self()) ? compare_links(known, voters, candidates, lapses_.is_repeated())
-                                                           : link_verdict{};
+  link_verdict_ = core_->members().is_voter(core_->self())
+                      ? compare_links(known, voters, candidates, lapses_.is_repeated())
+                      : link_verdict{};
 }
 
 void consensus_impl::take_summaries(const std::string& bytes) {
   if (auto summaries = msg::decode_summaries(bytes); summaries && core_)
     summaries_.take(std::move(*summaries), core_->members(), core_->self(), now());
+}
+
+std::optional<announcement> consensus_impl::announcement_of(raft::node_id member) const {
+  if (member == core_->self() && !own_.leaves_for.empty())
+    return announcement{own_.leaves_for, {leaving_user_, leaving_figures_}, leaving_since_};
+  const auto* known = summaries_.last_of(member);
+  if (known != nullptr && now() - known->made < cause_counts_for && !known->summary.digest.leaves_for.empty())
+    return announcement{known->summary.digest.leaves_for, known->summary.leaving, known->made};
+  // The digest comes first, and releases before 0.6.0 send nothing else.
+  if (const auto* digest = digests_.of(member, now(), cause_counts_for);
+      digest != nullptr && !digest->leaves_for.empty())
+    return announcement{digest->leaves_for, {}, now()};
+  return std::nullopt;
+}
+
+void consensus_impl::track_changes() {
+  auto& changes = config_.memory->changes;
+  const auto active = active_node();
+  const auto contact = active != core_->self() ? core_->last_leader_contact()
+                       : holds_lease()         ? std::optional(now())
+                                               : std::nullopt;
+  changes.observe({now(), core_->cluster(), active, core_->term(), core_->status().commit, contact,
+                   announcement_of(changes.last_active())});
 }
 
 /// A leader knows nothing of a follower's log until it has acknowledged an entry of this term.

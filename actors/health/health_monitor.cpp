@@ -3,6 +3,7 @@
 #include "actors/protocol/standby_json.hpp"
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/inspection/actor_state.hpp"
+#include "findings/findings_clock.hpp"
 #include "util/log_line.hpp"
 #include "util/utf8_repair.hpp"
 #include "util/wall_clock.hpp"
@@ -22,6 +23,7 @@ constexpr std::chrono::milliseconds tick_slack{125}; ///< a tick that is a littl
 constexpr std::chrono::seconds journal_patience{1};
 constexpr std::chrono::milliseconds longest_shared_look{1200};
 constexpr std::chrono::seconds outdated_after{3};
+constexpr std::int64_t outvoted_clock_ms = 10'000;
 
 std::chrono::nanoseconds cpu_of_process() {
   timespec used{};
@@ -134,11 +136,9 @@ void health_monitor::take(msg::member_health report) {
     record_.pair_epoch = pair_epoch;
     record_.active_since_ms = msg::wall_ms();
   }
-  if (const auto clock = protocol::clock_against_leader(*health_);
-      clock.error_us >= 0) { // else the last one is the best guess
-    clock_ = clock;
-    config_.entries->correct_by(std::chrono::milliseconds(clock.offset_us / 1000));
-  }
+  if (const auto clock = protocol::clock_against_leader(*health_); clock.error_us >= 0)
+    clock_ = clock; // else the last one is the best guess
+  correct_journal();
   counters_.push_back(count());
   while (counters_.size() > 2 && looked_ - counters_[1].at >= judged_every - tick_slack)
     counters_.pop_front();
@@ -150,6 +150,20 @@ void health_monitor::take(msg::member_health report) {
   sample_ = std::make_shared<const msg::health_sample>(
       msg::health_sample{health_, counters_.front(), counters_.back(), std::move(supervision)});
   judge(holds);
+}
+
+/// The journal follows the leader's clock, unless the other members outvote it.
+void health_monitor::correct_journal() {
+  const auto& leader = health_->consensus.leader_id;
+  const auto clock = protocol::clock_against_leader(*health_);
+  const auto leader_skew = findings::measured_skew_ms(*health_, leader);
+  const auto measured = std::ranges::count_if(health_->members, [](const auto& one) { return one.clock_error_us >= 0; });
+  if (clock.error_us < 0 && clock_.error_us >= 0 && health_->members.size() > 1)
+    return; // the last correction is the best guess
+  const bool outvoted = measured > 1 && leader_skew && std::abs(*leader_skew) > outvoted_clock_ms;
+  const auto ahead_ms = clock.offset_us / 1000 + (outvoted ? *leader_skew : 0);
+  const auto others = std::ssize(health_->members) - 1;
+  config_.entries->correct_by(std::chrono::milliseconds(ahead_ms), others > 0 && measured >= std::min<std::ptrdiff_t>(others, 2));
 }
 
 msg::member_counters health_monitor::count() {
@@ -208,6 +222,8 @@ void health_monitor::announce_entries() {
     return;
   for (const auto& entry : config_.entries->after(record_.announced)) {
     record_.announced = entry.number;
+    if (entry.what.is_history)
+      continue;
     caf::anon_send(
         config_.watchers, msg::notice_atom::value,
         std::make_shared<const msg::notice>(msg::notice{
@@ -216,8 +232,10 @@ void health_monitor::announce_entries() {
 }
 
 /// When the disk does not answer in time, memory has the last entries.
-boost::asio::awaitable<std::vector<journal_entry>> health_monitor::read_journal(std::int64_t since_ms,
-                                                                                std::size_t most) {
+boost::asio::awaitable<std::vector<journal_entry>> health_monitor::read_journal(msg::health_query query) {
+  const auto since_ms = query.past_since_ms;
+  const auto until_ms = query.past_until_ms;
+  const auto most = query.past_entries;
   struct handed {
     std::mutex guard;
     std::optional<std::vector<journal_entry>> entries;
@@ -226,7 +244,7 @@ boost::asio::awaitable<std::vector<journal_entry>> health_monitor::read_journal(
   config_.entries->read(since_ms, most, [box](std::vector<journal_entry> entries) {
     const std::lock_guard lock(box->guard);
     box->entries = std::move(entries);
-  });
+  }, until_ms);
   // It polls, because the journal's thread may outlive the loop, and so must not post to it.
   runtime::timer pause(co_await boost::asio::this_coro::executor);
   for (const auto until = steady::now() + journal_patience; steady::now() < until;) {
@@ -237,7 +255,7 @@ boost::asio::awaitable<std::vector<journal_entry>> health_monitor::read_journal(
       co_return std::move(*box->entries);
   }
   auto kept = config_.entries->after(0);
-  std::erase_if(kept, [since_ms](const journal_entry& entry) { return entry.at_ms < since_ms; });
+  std::erase_if(kept, [&](const journal_entry& entry) { return entry.at_ms < since_ms || entry.at_ms > until_ms; });
   kept.erase(kept.begin(), kept.end() - static_cast<std::ptrdiff_t>(std::min(kept.size(), most)));
   co_return kept;
 }
@@ -256,7 +274,7 @@ boost::asio::awaitable<msg::health_answer_ptr> health_monitor::answer(msg::healt
   if (query.history)
     out.history = record_.history.kept();
   if (query.past_entries > 0)
-    out.journal = co_await read_journal(query.past_since_ms, query.past_entries);
+    out.journal = co_await read_journal(query);
   co_await look_unless_younger(query.sample ? oldest_sample : outdated_after);
   if (query.findings_after) {
     for (const auto& told : record_.book.after(*query.findings_after))

@@ -65,7 +65,8 @@ private:
   void judge(findings::hold_times holds);
   [[nodiscard]] bool beat_has_stopped() const;
   void announce_entries();
-  boost::asio::awaitable<std::vector<journal_entry>> read_journal(std::int64_t since_ms, std::size_t most);
+  boost::asio::awaitable<std::vector<journal_entry>> read_journal(msg::health_query query);
+  void correct_journal();
 
   monitor_config config_;
   health_record record_;

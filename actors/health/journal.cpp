@@ -3,12 +3,15 @@
 #include "actors/protocol/health_json.hpp"
 #include "util/json_text.hpp"
 #include "util/log_line.hpp"
+#include "util/wall_clock.hpp"
 
 #include <pthread.h>
 
 #include <algorithm>
 #include <fstream>
+#include <map>
 #include <optional>
+#include <set>
 #include <utility>
 
 namespace holdfast::node {
@@ -18,6 +21,7 @@ namespace {
 constexpr std::size_t entries_in_memory = 256;
 constexpr std::size_t most_journal_readers = 64;
 constexpr std::size_t longest_journal_text = 1024;
+constexpr std::int64_t least_correction_ms = 1000;
 constexpr const char* current_journal = "current.jsonl";
 constexpr const char* previous_journal = "previous.jsonl";
 
@@ -47,17 +51,22 @@ void keep_last(std::deque<journal_entry>& kept, journal_entry entry, std::size_t
     kept.pop_front();
 }
 
-std::deque<journal_entry> read_files(const std::filesystem::path& folder, std::int64_t since_ms,
-                                     std::size_t most) {
-  std::deque<journal_entry> out;
+/// All entries, by number.
+std::map<std::uint64_t, journal_entry> read_files(const std::filesystem::path& folder) {
+  std::map<std::uint64_t, journal_entry> out;
   for (const auto* name : {previous_journal, current_journal}) {
     std::ifstream file(folder / name);
     for (std::string line; std::getline(file, line);) {
-      if (auto entry = parse_entry(line); entry && entry->at_ms >= since_ms)
-        keep_last(out, std::move(*entry), most);
+      if (auto entry = parse_entry(line))
+        out[entry->number] = std::move(*entry);
     }
   }
   return out;
+}
+
+/// How far the wall clock is ahead of the steady one.
+std::int64_t wall_offset_ms() {
+  return msg::wall_ms() - std::chrono::steady_clock::now().time_since_epoch() / std::chrono::milliseconds(1);
 }
 
 /// `torn`: the file may end within a line. False: it could not be written.
@@ -96,6 +105,12 @@ struct journal::state {
   std::deque<std::function<void()>> readers;
   bool ending = false;
   bool ended = false;
+  std::set<std::pair<std::uint64_t, std::int64_t>> recorded; ///< term and time of the entries that have a log index
+  std::int64_t ahead_ms = 0;                       ///< of the wall clock, at the last correction
+  std::int64_t wall_offset = wall_offset_ms();     ///< at that moment, so that a later step of the clock has no effect
+  std::map<std::uint64_t, std::int64_t> bases;     ///< by number in `recent`: its time less that of the steady clock
+  bool had_witness = false;
+  std::uint64_t corrections = 0;
 
   /// With the lock held.
   [[nodiscard]] std::vector<journal_entry> after(std::uint64_t number) const {
@@ -109,8 +124,11 @@ std::string to_json(const journal_entry& entry) {
 
 journal::journal(std::filesystem::path folder) : state_(std::make_shared<state>()) {
   state_->folder = std::move(folder);
-  if (const auto last = read_files(state_->folder, 0, 1); !last.empty())
-    last_before_ = last.back();
+  for (auto& [number, entry] : read_files(state_->folder)) {
+    if (entry.what.index != 0)
+      state_->recorded.emplace(entry.what.term, entry.at_ms);
+    last_before_ = std::move(entry);
+  }
   state_->newest = state_->written = last_before_.number;
   thread_ = std::thread(work, state_);
   ::pthread_setname_np(thread_.native_handle(), "journal");
@@ -143,6 +161,7 @@ void journal::work(const std::shared_ptr<state>& with) {
       with->changed.wait(lock, has_work);
     if (retry || with->written < with->newest) {
       const auto entries = with->after(with->written);
+      const auto corrections = with->corrections;
       lock.unlock();
       torn = !append_to_file(with->folder, entries, torn);
       if (std::exchange(told, torn) != torn && torn)
@@ -154,7 +173,7 @@ void journal::work(const std::shared_ptr<state>& with) {
       if (!torn)
         msg::resolve_error("journal_not_written");
       lock.lock();
-      if (!entries.empty())
+      if (!entries.empty() && corrections == with->corrections)
         with->written = entries.back().number;
     } else if (!with->readers.empty()) {
       auto reader = std::move(with->readers.front());
@@ -175,8 +194,40 @@ void journal::add(msg::journal_event event, std::int64_t wall_ms) {
   shorten(event.text);
   shorten(event.principal);
   const std::lock_guard lock(state_->guard);
-  keep_last(state_->recent, {++state_->newest, wall_ms - ahead_ms_, std::move(event)}, entries_in_memory);
-  state_->changed.notify_all();
+  auto& with = *state_;
+  auto at_ms = event.recorded_ms;
+  if (at_ms != 0 && !with.recorded.emplace(event.term, at_ms).second)
+    return;
+  ++with.newest;
+  if (at_ms == 0) {
+    const auto step_ms = wall_offset_ms() - with.wall_offset;
+    at_ms = wall_ms - event.age_ms - with.ahead_ms - (std::abs(step_ms) > least_correction_ms ? step_ms : 0);
+    with.bases[with.newest] = with.wall_offset - with.ahead_ms;
+  }
+  keep_last(with.recent, {with.newest, at_ms, std::move(event)}, entries_in_memory);
+  with.bases.erase(with.bases.begin(), with.bases.lower_bound(with.recent.front().number));
+  with.changed.notify_all();
+}
+
+void journal::correct_by(std::chrono::milliseconds own_clock_ahead, bool has_witness) {
+  const std::lock_guard lock(state_->guard);
+  auto& with = *state_;
+  with.ahead_ms = own_clock_ahead.count();
+  with.wall_offset = wall_offset_ms();
+  const bool first_contact = has_witness && !std::exchange(with.had_witness, true);
+  const auto base = with.wall_offset - with.ahead_ms;
+  const auto future_ms = msg::wall_ms() - with.ahead_ms + least_correction_ms;
+  for (auto& entry : with.recent) {
+    const auto known = with.bases.find(entry.number);
+    if (known == with.bases.end() || std::abs(base - known->second) <= least_correction_ms ||
+        (!first_contact && entry.at_ms <= future_ms))
+      continue;
+    entry.at_ms += base - known->second;
+    known->second = base;
+    with.written = std::min(with.written, entry.number - 1);
+    ++with.corrections;
+    with.changed.notify_all();
+  }
 }
 
 void journal::flush(std::chrono::milliseconds limit) {
@@ -194,17 +245,20 @@ std::vector<journal_entry> journal::after(std::uint64_t number) const {
   return state_->after(number);
 }
 
-void journal::read(std::int64_t since_ms, std::size_t most,
-                   std::function<void(std::vector<journal_entry>)> done) {
+void journal::read(std::int64_t since_ms, std::size_t most, std::function<void(std::vector<journal_entry>)> done,
+                   std::int64_t until_ms) {
   // Memory adds what a full disk did not take.
-  auto reader = [with = state_.get(), since_ms, most, done = std::move(done)](bool from_disk) {
-    auto found = from_disk ? read_files(with->folder, since_ms, most) : std::deque<journal_entry>{};
+  auto reader = [with = state_.get(), since_ms, until_ms, most, done = std::move(done)](bool from_disk) {
+    auto all = from_disk ? read_files(with->folder) : std::map<std::uint64_t, journal_entry>{};
     std::unique_lock lock(with->guard);
-    for (auto& entry : with->after(found.empty() ? 0 : found.back().number)) {
-      if (entry.at_ms >= since_ms)
+    for (const auto& entry : with->recent)
+      all[entry.number] = entry;
+    lock.unlock();
+    std::deque<journal_entry> found;
+    for (auto& [number, entry] : all) {
+      if (entry.at_ms >= since_ms && entry.at_ms <= until_ms)
         keep_last(found, std::move(entry), most);
     }
-    lock.unlock();
     done({std::make_move_iterator(found.begin()), std::make_move_iterator(found.end())});
   };
   std::unique_lock lock(state_->guard);

@@ -1,8 +1,9 @@
 // What a person would tell about last night: the events that were logged with log_line::journal, kept over restarts.
 //
 // On disk, in one folder: `current.jsonl` and `previous.jsonl`, of 1 MiB each at most; when the first is full it becomes the second.
-// One JSON object a line, the oldest first: {"Entry","AtMs","Event","Text","Term","Index","Principal"}. Entry counts from 1. Nothing
-// is synced: after a power cut the last lines may be missing or torn, and a line that is no such object is skipped.
+// One JSON object a line, the oldest first: {"Entry","AtMs","Event","Text","Term","Index","Principal"}. Entry counts from 1. A line
+// with an earlier Entry corrects the time of that entry. Nothing is synced:
+// after a power cut the last lines may be missing or torn, and a line that is no such object is skipped.
 //
 // A thread of its own does all that touches the disk, so a disk that hangs or is full delays nobody. Any thread calls.
 // Requirements: LOG-05.
@@ -11,7 +12,6 @@
 #include "messages/console.hpp"
 #include "util/journal_sink.hpp"
 
-#include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <deque>
@@ -41,17 +41,20 @@ public:
   [[nodiscard]] const journal_entry& last_before() const { return last_before_; }
 
   void add(msg::journal_event event, std::int64_t wall_ms);
-  /// Entries get the leader's time from now on, so that those of all members have one order.
-  void correct_by(std::chrono::milliseconds own_clock_ahead) { ahead_ms_ = own_clock_ahead.count(); }
+  /// Entries get the cluster's time from now on, so that those of all members have one order. The first call with
+  /// `has_witness`, when the time is that of another member too, also corrects the earlier entries of this run. Any call corrects
+  /// those that lie in the future.
+  void correct_by(std::chrono::milliseconds own_clock_ahead, bool has_witness = false);
   /// Blocks until all entries are in the file, or for `limit`.
   void flush(std::chrono::milliseconds limit);
 
   [[nodiscard]] std::uint64_t newest() const;
   /// Of the last 256 entries, those with a higher number.
   [[nodiscard]] std::vector<journal_entry> after(std::uint64_t number) const;
-  /// The last `most` entries that are not older than `since_ms`. `done` is called once: on the journal's thread, or at once with what
+  /// The last `most` entries from `since_ms` to `until_ms`. `done` is called once: on the journal's thread, or at once with what
   /// memory has when too many wait for the disk.
-  void read(std::int64_t since_ms, std::size_t most, std::function<void(std::vector<journal_entry>)> done);
+  void read(std::int64_t since_ms, std::size_t most, std::function<void(std::vector<journal_entry>)> done,
+            std::int64_t until_ms = INT64_MAX);
 
 private:
   struct state;
@@ -60,7 +63,6 @@ private:
   std::shared_ptr<state>
       state_; ///< also held by the thread, which is left behind when the disk hangs at the end
   journal_entry last_before_;
-  std::atomic<std::int64_t> ahead_ms_{0};
   std::thread thread_;
 };
 

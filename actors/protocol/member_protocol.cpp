@@ -51,12 +51,6 @@ std::string pack(const msg::finish_upgrade& call) {
 void unpack(const std::string& text, msg::finish_upgrade& call) {
   call.principal = text;
 }
-std::string pack(const msg::hand_over_role& call) {
-  return call.to;
-}
-void unpack(const std::string& text, msg::hand_over_role& call) {
-  call.to = text;
-}
 std::string pack(const msg::is_fail_over_safe& call) {
   return std::to_string(call.wait.count());
 }

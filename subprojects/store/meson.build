@@ -1,7 +1,8 @@
 # Replicated records, their codecs, and the object store with its snapshots.
 project('store', 'cpp', default_options: ['cpp_std=c++20', 'warning_level=3'])
 
-sources = files('src/answer_memory.cpp', 'src/apply_transaction.cpp', 'src/base_payload.cpp', 'src/cluster_records.cpp',
+sources = files('src/active_change.cpp', 'src/answer_memory.cpp',
+  'src/apply_transaction.cpp', 'src/base_payload.cpp', 'src/cluster_records.cpp',
   'src/deferred_free.cpp', 'src/delta/text_delta.cpp', 'src/delta/transaction_delta.cpp', 'src/derived/outline.cpp',
   'src/derived/term_index.cpp', 'src/duties.cpp', 'src/entry_kinds.cpp', 'src/file_path.cpp', 'src/file_records.cpp',
   'src/ha_state.cpp', 'src/key_records.cpp', 'src/large_entry.cpp', 'src/member_digest.cpp', 'src/member_summary.cpp',

@@ -241,11 +241,12 @@ awaitable<net::http_response> post_ticket(request_context& ctx, system_services&
 }
 awaitable<net::http_response> post_transfer(request_context& ctx, system_services& with) {
   co_await ctx.json_body(operator_body); // nothing in it is asked for
-  const msg::hand_over_role call{std::string(ctx.param("id")), arrived_at_virtual_ip(ctx, with)};
+  const msg::hand_over_role call{std::string(ctx.param("id")), arrived_at_virtual_ip(ctx, with), caller_of(ctx),
+                                 given_reason(ctx)};
   msg::cluster_call wrapped = call;
   auto response = co_await ask_cluster(ctx, with, std::move(wrapped));
   if (call.dry_run)
-    start_switchover(ctx, with, response);
+    start_switchover(ctx, with, call, response);
   co_return response;
 }
 
@@ -386,7 +387,8 @@ awaitable<net::http_response> switch_role(request_context& ctx, system_services&
       co_return co_await post_transfer(ctx, with);
     if (!to_passive) {
       co_await ctx.json_body(operator_body);
-      co_return co_await ask_cluster(ctx, with, msg::take_role{});
+      msg::cluster_call call = msg::take_role{caller_of(ctx)};
+      co_return co_await ask_cluster(ctx, with, std::move(call));
     }
     throw api_error({"system",
                      "passive",

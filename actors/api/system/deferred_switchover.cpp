@@ -38,12 +38,14 @@ bool arrived_at_virtual_ip(const request_context& ctx, system_services& with) {
          });
 }
 
-void start_switchover(request_context& ctx, system_services& with, net::http_response& response) {
+void start_switchover(request_context& ctx, system_services& with, msg::hand_over_role call,
+                      net::http_response& response) {
   const auto body = json::parse(response.body);
-  std::string successor(body ? json::text(*body) : "");
+  call.to = body ? json::text(*body) : "";
+  call.dry_run = false;
   // By name, so that concurrent requests move the role once.
-  if (successor != with.node.ha_state()->consensus_id)
-    run_after_response(ctx, with.node.cluster(msg::hand_over_role{std::move(successor)}), response);
+  if (call.to != with.node.ha_state()->consensus_id)
+    run_after_response(ctx, with.node.cluster(std::move(call)), response);
 }
 
 void start_demotion(request_context& ctx, system_services& with, msg::change_standby_role change,

@@ -9,7 +9,8 @@ namespace holdfast::api {
 [[nodiscard]] bool arrived_at_virtual_ip(const request_context& ctx, system_services& with);
 
 /// Each starts the change that a dry run has accepted with `response`, and marks the response as pending.
-void start_switchover(request_context& ctx, system_services& with, net::http_response& response);
+void start_switchover(request_context& ctx, system_services& with, msg::hand_over_role call,
+                      net::http_response& response);
 void start_demotion(request_context& ctx, system_services& with, msg::change_standby_role change,
                     net::http_response& response);
 

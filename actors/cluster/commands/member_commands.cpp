@@ -58,8 +58,9 @@ awaitable<msg::cluster_answer> member_commands::leave(msg::leave_cluster call) {
     co_return refused(outcome::conflict,
                       config_.name + " is the last member: ha dissolve makes it a standalone node");
   msg::cluster_answer out;
+  const msg::hand_over_role switchover{.user = call.principal, .why = "it is leaving the cluster"};
   if (now.is_active())
-    out = co_await role_.transfer("");
+    out = co_await role_.transfer(switchover);
   msg::remove_member removal{known_.state->consensus_id, call.force, call.principal};
   if (out.ok())
     out = co_await remove(std::move(removal));

@@ -88,6 +88,7 @@ awaitable<bool> upkeep::look() {
   with_.vip.tell();
   with_.held.tell();
   with_.shown.show();
+  co_await with_.history.look(view);
   bool again = co_await with_.joins.settle(seen);
   co_await with_.backups.look();
   co_await keep_seeds(seen);

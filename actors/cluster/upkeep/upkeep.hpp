@@ -6,6 +6,7 @@
 #include "actors/cluster/enrolment/join.hpp"
 #include "actors/cluster/operation/own_addresses.hpp"
 #include "actors/cluster/routing.hpp"
+#include "actors/cluster/upkeep/change_history.hpp"
 #include "actors/cluster/upkeep/cluster_certificate.hpp"
 #include "actors/cluster/upkeep/copies.hpp"
 #include "actors/cluster/upkeep/file_calls.hpp"
@@ -30,6 +31,7 @@ public:
     copies& copied;
     backup_care& backups;
     own_addresses& addresses;
+    change_history& history;
     std::function<void()> begin_errands; ///< what takes longer than a look may, once the links are set up
   };
   upkeep(const cluster_tools& with, parts others) : cluster_part(with), with_(std::move(others)) {}

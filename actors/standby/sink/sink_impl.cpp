@@ -78,16 +78,14 @@ sink_impl::behavior_type sink_impl::make_behavior() {
       [this](status_atom) { return status(); },
       [refusal](members_atom, const raft::membership_change&) { return refusal; },
       [refusal](transfer_atom, raft::node_id, std::uint64_t) { return refusal; },
-      [](ticket_atom, std::uint64_t) {},
-      [](fitness_atom, const vip_fitness&) {},
+      [refusal](transfer_atom, raft::node_id, std::uint64_t, const std::string&, const std::string&) { return refusal; },
+      [](ticket_atom, std::uint64_t) {}, [](fitness_atom, const vip_fitness&) {},
       [this](pulse_atom, const actor_health& actors) { actor_faults_ = actors.faults; },
       [this](vitals_atom, const host_vitals& host) { services_ = host.services; },
       [](listener_atom, std::uint32_t) {}, [](listener_atom, const listener_faults&) {},
-      [](unreached_atom, const std::string&) {},
-      [](prefer_atom, const role_preferences&) {},
+      [](unreached_atom, const std::string&) {}, [](prefer_atom, const role_preferences&) {},
       [](digest_atom, const std::string&, const std::string&) {},
-      [](summary_atom, const std::string&) {},
-      [](measure_atom, const std::vector<link_row>&) {},
+      [](summary_atom, const std::string&) {}, [](measure_atom, const std::vector<link_row>&) {},
       [refusal](drain_atom, std::uint32_t) { return refusal; },
       [this](files_atom, const files_fitness& files) { file_root_trouble_ = files.root_trouble; },
       [](ceiling_atom) {},
@@ -279,7 +277,7 @@ void sink_impl::perform(sink_steps steps) {
   if (plan_->news().yielded &&
       !told_.yielded) // LOG-01: runbooks for Digital Rebar look for this line after a switchover
     msg::log_line("replication_interrupted")
-        .with("text", "Error during replication: read tcp: i/o timeout")
+        .with("text", "Error during replication: read tcp: i/o timeout: the active node has become passive")
         .with("advice", "expected: the active node has become passive")
         .warn();
   if (steps.realtime || !steps.close.empty() || plan_->news().yielded != told_.yielded)

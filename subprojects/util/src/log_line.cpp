@@ -61,15 +61,18 @@ std::string with_node_names(const std::string& line) {
 
 void emit(spdlog::level::level_enum level, const std::string& line, const std::string& sentence) {
   spdlog::log(level, with_node_names(line));
-  if (sentence.empty())
-    return;
-  const std::lock_guard lock{the_journal().guard};
-  if (the_journal().sink)
-    the_journal().sink({logged_value(line, "event"), sentence, logged_value(line, "principal"),
-                        logged_number(line, "term"), logged_number(line, "index")});
+  if (!sentence.empty())
+    add_to_journal({logged_value(line, "event"), sentence, logged_value(line, "principal"),
+                    logged_number(line, "term"), logged_number(line, "index")});
 }
 
 } // namespace
+
+void add_to_journal(journal_event event) {
+  const std::lock_guard lock{the_journal().guard};
+  if (the_journal().sink)
+    the_journal().sink(std::move(event));
+}
 
 void set_journal_sink(std::function<void(journal_event)> sink) {
   const std::lock_guard lock{the_journal().guard};

@@ -331,9 +331,11 @@ void add_enrol_commands(CLI::App& ha, context& c) {
   auto* verb = ha.add_subcommand(
       "transfer", "switchover: transfer the active role to the given member or the best candidate");
   verb->add_option("member", w->url, "member name or ConsensusID");
-  verb->callback([w, &c] {
+  auto why = std::make_shared<std::string>();
+  verb->add_option("--why", *why, "the reason, for the journal");
+  verb->callback([w, why, &c] {
     const std::string path = "system/consensus/transfer";
-    change_role(c, w->url.empty() ? path : join(path, member_id(c, w->url)), "{}");
+    change_role(c, w->url.empty() ? path : join(path, member_id(c, w->url)), "{}", *why);
   });
 }
 

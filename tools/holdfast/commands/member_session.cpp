@@ -184,11 +184,13 @@ std::string active_member_id(context& c, std::string& error) {
 }
 
 /// Returns the response once the role has moved.
-document post_role_change(context& c, const std::string& path, const std::string& body) {
+document post_role_change(context& c, const std::string& path, const std::string& body, const std::string& why) {
   request what;
   what.method = "POST";
   what.path = path;
   what.body = body;
+  if (!why.empty())
+    what.parameters.emplace_back("why", why);
   const reply response = c.server().call(std::move(what));
   document result = response.body.empty() ? document{} : parse_json(response.body, "the response");
   // A pair names no successor: nobody holds its virtual IP until a standby is promoted.
@@ -209,8 +211,8 @@ document post_role_change(context& c, const std::string& path, const std::string
 
 } // namespace
 
-void change_role(context& c, const std::string& path, const std::string& body) {
-  c.print(post_role_change(c, path, body));
+void change_role(context& c, const std::string& path, const std::string& body, const std::string& why) {
+  c.print(post_role_change(c, path, body, why));
 }
 
 void prepare_to_leave(context& c, const value& peer) {
@@ -218,7 +220,7 @@ void prepare_to_leave(context& c, const value& peer) {
     return;
   (void)session_with(c, peer, std::chrono::seconds(3))->get("system/consensus/id");
   if (*c.prefers_relay)
-    (void)post_role_change(c, "system/consensus/transfer", "{}");
+    (void)post_role_change(c, "system/consensus/transfer", "{}", "it is leaving the cluster");
 }
 
 } // namespace holdfast::cli

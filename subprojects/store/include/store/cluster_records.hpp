@@ -6,6 +6,7 @@
 //                          ClusterID, ApiFingerprint, Format, Upgraded, ExtraVirtAddrs, Priorities, Failback}
 //   _cluster  member/<id>  one per member, <id> its ConsensusID (member_record)
 //   _cluster  ticket/<id>  join tickets and join tokens (ticket_record), deleted when spent or expired
+//   _cluster  change/<n>   the last changes of the active member (active_change.hpp)
 //   _cluster  trust        which roots are distrusted (trust_record)
 //   _secrets  roots        [{"Data":[base64 DER],"Key":base64}]: the first one signs, all are believed
 //   _secrets  token        {Current, Previous, PreviousUntil, Holder}
