@@ -125,8 +125,8 @@ private:
   }
 
   void choose(int key) {
-    if (key >= '1' && key < '1' + static_cast<int>(views.size())) {
-      show(static_cast<std::size_t>(key - '1'));
+    if (key >= '0' && key <= '9') {
+      show(key == '0' ? std::size_t{at_links} : static_cast<std::size_t>(key - '1'));
     } else if (key == key_tab || key == key_right || key == key_left) {
       show((state_.shown + (key == key_left ? views.size() - 1 : 1)) % views.size());
     } else if (key == '?') {

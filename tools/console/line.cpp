@@ -85,6 +85,12 @@ std::string line::joined(std::string_view key) const {
   return out;
 }
 
+line_ptr line::with(const std::string& key, std::string words) const {
+  auto out = std::make_shared<line>(*this);
+  out->facts_[key] = std::move(words);
+  return out;
+}
+
 const line& or_empty(const line_ptr& maybe) {
   static const line none;
   return maybe ? *maybe : none;

@@ -39,6 +39,9 @@ public:
   /// The texts of a list, with commas between them.
   [[nodiscard]] std::string joined(std::string_view key) const;
 
+  /// A copy with another text at that key.
+  [[nodiscard]] line_ptr with(const std::string& key, std::string words) const;
+
   [[nodiscard]] const std::string& kind() const { return text("Kind"); }
 
 private:

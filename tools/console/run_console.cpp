@@ -37,7 +37,7 @@ bool belongs_to_view(const std::string& kind, const std::string& view_name) {
   static const std::multimap<std::string, std::string> kinds{
       {"cluster", "node"}, {"cluster", "link"}, {"actors", "actor"},    {"writes", "write"},
       {"address", "vip"},  {"files", "file"},   {"journal", "journal"}, {"findings", "finding"},
-      {"supervision", "actor"}, {"supervision", "journal"}, {"waits", "waits"}};
+      {"supervision", "actor"}, {"supervision", "journal"}, {"waits", "waits"}, {"links", "link"}};
   const auto [first, last] = kinds.equal_range(view_name);
   return view_name.empty() ||
          std::any_of(first, last, [&kind](const auto& one) { return one.second == kind; });
@@ -181,7 +181,7 @@ std::string status_json(const model& seen, const std::map<line_ptr, std::string>
   std::vector<std::string> standing;
   for (const auto& found : judged.findings) {
     msg::json_object item;
-    for (const char* key : {"Rule", "Severity", "What", "Remedy"})
+    for (const char* key : {"Rule", "Severity", "What", "Remedy", "Cause", "CauseMember"})
       item.text(key, found->text(key));
     const auto& id = found->text("Member");
     standing.push_back(item.text("ConsensusID", id).text("Name", seen.name_of(id)).take());
@@ -217,7 +217,7 @@ std::vector<std::string> view_names() {
 }
 
 int run_status(const surroundings& around) {
-  constexpr int entries = 5;
+  constexpr int entries = 20; // of each member; fewer are shown, and some are repeats
   const bool as_json = around.config.output.wants_json();
   std::optional<cluster_connection> cluster;
   try {

@@ -9,12 +9,12 @@ namespace holdfast::cli::console {
 struct verdict {
   std::int64_t members = 0;
   std::int64_t answering = 0;
-  std::int64_t without_api = 0;   ///< members that are up, according to others, but cannot serve requests
+  std::int64_t without_api = 0;   ///< members that are up, according to others, but do not respond to this client
   std::int64_t faulty = 0;        ///< members that have lost a duty
   std::int64_t may_fail = 0;      ///< voters that can be lost before writes stop
-  const member* active = nullptr; ///< points into the model; null: none that answers says that it is
+  const member* active = nullptr; ///< points into the model; null: none is known to be
   std::string stands;             ///< why nothing is written; empty: writes go on
-  /// Those that stand, each once, the gravest first.
+  /// Those that stand, in the order of standing_findings().
   std::vector<line_ptr> findings;
   std::int64_t needing_attention = 0; ///< findings that are more than notes
 
@@ -38,6 +38,8 @@ struct verdict {
 [[nodiscard]] const line* faults_of(const model& seen, const member& one);
 /// Whether a member does not answer because it cannot serve requests, according to its digest.
 [[nodiscard]] bool is_up_without_api(const model& seen, const member& one);
+/// Whether a member does not answer because the relay has a bad link to it, while another member hears it.
+[[nodiscard]] bool is_up_out_of_reach(const model& seen, const member& one);
 [[nodiscard]] msg::duty_set lost_duties(const line& faults);
 
 /// 0 note, 1 warning, 2 error. A severity of a later version counts as a warning.

@@ -168,14 +168,14 @@ private:
     const auto add_away = [&](std::string what, std::string remedy) {
       add("member-away", severity::error, member.id, std::move(what), std::move(remedy));
     };
-    const std::string margin = majority && !spare_ ? "; one more failure stops all writes" : "";
-    const std::string check_network = "check the firewalls and routes between its host and the other members";
+    const std::string margin(majority && !spare_ ? no_margin : "");
+    const std::string check_network(cut_off_remedy);
     const std::string check_daemon = "check that its daemon is running and its address is reachable";
     const auto gets_attempts = [&member](const examined_member& one) {
       return link_of(one, member.id).quality.condition == msg::link_condition::blocked;
     };
     if (member.cut_off)
-      add_away("is running, but cut off from the other members" + margin, check_network);
+      add_away(std::string(cut_off_text) + margin, check_network);
     else if (member.heard)
       add_away("does not respond at " + member.address + ", although other members hear it: " + member.error,
                "check that its daemon is running and its API address is reachable from here");

@@ -1,4 +1,5 @@
 // The virtual address as each member sees it.
+#include "tools/console/reach.hpp"
 #include "tools/console/screens/view.hpp"
 
 #include <fmt/format.h>
@@ -111,6 +112,8 @@ cell address_summary(const scene& now) {
     const auto& vip = or_empty(one.vip);
     if (is_up_without_api(now.seen, one) && faults_of(now.seen, one)->flag("Holding"))
       holders.push_back("on " + one.name + ", whose API is down");
+    if (is_up_out_of_reach(now.seen, one) && link_between(now.seen, *heard_by(now.seen, one), one)->flag("Holding"))
+      holders.push_back("on " + one.name + ", which is unreachable from here");
     if (!now.seen.answers(one) || vip.text("Vip.VirtAddr").empty())
       continue;
     if (vip.text("Vip.Mode") == "load-balanced")

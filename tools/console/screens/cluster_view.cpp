@@ -125,7 +125,7 @@ screen below_members(const scene& now, const row*, int room) {
 }
 
 std::string link_sentence(const line& link) {
-  std::string out = link.flag("Up") ? "up" : "DOWN";
+  std::string out = !link.flag("Up") ? "DOWN" : link.find("State") != nullptr ? link_cell(&link).text : "up";
   if (link.flag("Up") && link.find("Bulk") != nullptr && !link.flag("Bulk"))
     out += ", but not for snapshots and files";
   if (!link.text("Trouble").empty())

@@ -29,7 +29,7 @@ row finding_row(const scene& now, const line_ptr& told) {
        {subject_of(now, *told), 0, look},
        {told->text("Rule"), 0, look},
        {as_span(lasted_ms), static_cast<double>(lasted_ms), look},
-       {told->text("What"), 0, look}}};
+       {(told->text("Cause").empty() || ended ? "" : "as a result: ") + told->text("What"), 0, look}}};
 }
 
 table finding_list(const scene& now) {
@@ -56,6 +56,8 @@ screen inside_finding(const scene& now, const row& chosen) {
   const line& told = *chosen.facts;
   screen out{rule(told.text("Rule") + " of " + subject_of(now, told), now.width)};
   append(out, labelled(now, "what", told.text("What")));
+  if (!told.text("Cause").empty())
+    append(out, labelled(now, "cause", told.text("Cause") + " of " + now.seen.name_of(told.text("CauseMember"))));
   append(out, labelled(now, "remedy", told.text("Remedy"), tone::strong));
   const auto ended =
       told.whole("Ended") == 0 ? "" : ", ended " + as_moment(told.whole("Ended"), now.seen.now_ms());
@@ -79,10 +81,14 @@ cell severity_sign(int gravity_of_finding) {
 
 screen finding_lines(const scene& now, const line& finding) {
   const auto sign = severity_sign(gravity(finding));
-  auto out = wrapped(
-      text_line{" " + padded(sign.text, 3), sign.look},
-      fmt::format("{}: {} [{}]", subject_of(now, finding), finding.text("What"), finding.text("Rule")),
-      now.width, sign.look == tone::faint ? tone::plain : sign.look);
+  const auto subject = subject_of(now, finding);
+  const auto& what = finding.text("What");
+  const auto words =
+      fmt::format("{}{} [{}]", what.starts_with(subject + " ") ? "" : subject + ": ", what, finding.text("Rule"));
+  if (!finding.text("Cause").empty())
+    return wrapped(text_line{"    as a result: ", tone::faint}, words, now.width);
+  auto out = wrapped(text_line{" " + padded(sign.text, 3), sign.look}, words, now.width,
+                     sign.look == tone::faint ? tone::plain : sign.look);
   if (!finding.text("Remedy").empty())
     append(out, wrapped(text_line{"    -> ", tone::faint}, finding.text("Remedy"), now.width));
   return out;

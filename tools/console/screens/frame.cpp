@@ -56,12 +56,12 @@ text_line head_line(const scene& now) {
 }
 
 text_line tab_line(const scene& now, std::size_t shown, bool live) {
-  const bool has_waits = live || shown == at_waits;
-  const int room_for_all_titles = has_waits ? 103 : 94;
+  const bool has_all = live || shown >= at_waits;
+  const int room_for_all_titles = has_all ? 112 : 94;
   const int room_for_titles = shown >= at_supervision ? room_for_all_titles : 78;
   text_line out;
-  for (std::size_t i = 0; i < views.size() - (has_waits ? 0 : 1); ++i) {
-    auto title = fmt::format("{}", i + 1);
+  for (std::size_t i = 0; i < (has_all ? views.size() : std::size_t{at_waits}); ++i) {
+    auto title = fmt::format("{}", (i + 1) % 10);
     if (now.width >= (i >= at_supervision ? room_for_all_titles : room_for_titles) || i == shown)
       title += std::string{" "} + views[i]->title;
     const bool calls = i == at_findings && now.judged.needing_attention > 0;
@@ -177,7 +177,7 @@ screen opened_page(const scene& now, const console_state& state, const row* chos
   screen out;
   if (state.help) {
     if (state.live)
-      append(out, labelled(now, "9", "show what is waiting, and why"));
+      append(out, labelled(now, "9  0", "show what is waiting, and why; show the links between members"));
     for (const auto& [keys, meaning] : key_help)
       append(out, labelled(now, keys, meaning));
   } else if (state.inside) {
@@ -235,6 +235,11 @@ screen draw_status(const model& seen, int width, std::string_view etcd, std::str
   }
   append(out, fault_lines(now));
   append(out, service_lines(now));
+  if (std::ranges::any_of(now.judged.findings, [](const line_ptr& one) { return one->text("Rule").starts_with("link-"); })) {
+    const auto links = links_view.list(now);
+    out.emplace_back();
+    append(out, lay_out(links, nullptr, width, static_cast<int>(links.rows.size()) + 1));
+  }
   append(out, {{}, rule("Findings", width)});
   for (const auto& finding : now.judged.findings)
     append(out, finding_lines(now, *finding));

@@ -1,6 +1,7 @@
 #include "tools/console/screens/view.hpp"
 
 #include "findings/findings.hpp"
+#include "tools/console/reach.hpp"
 
 #include <fmt/format.h>
 
@@ -67,8 +68,15 @@ row member_row(const scene& now, const member& one) {
         votes ? "!! up and replicating, but its API is down" : "!! up, but its API is down", 0, tone::bad});
     return out;
   }
+  if (is_up_out_of_reach(now.seen, one)) {
+    out.cells.push_back(cell{fmt::format("! {}, but unreachable from here; {} hears it",
+                                         &one == now.judged.active ? "active" : "up", heard_by(now.seen, one)->name),
+                             0, tone::warning});
+    return out;
+  }
   const auto why = now.seen.silence(one);
-  const auto since = one.away ? " for " + as_span(away_for_ms(now.seen, one)) : "";
+  auto since = one.away ? " for " + as_span(away_for_ms(now.seen, one)) : "";
+  since += now.judged.stands == "no quorum" ? ", state unknown from here" : "";
   out.cells.push_back(why.empty() ? cell{"no response yet", 0, tone::faint}
                                   : cell{"!! unreachable" + since + ": " + why, 0, tone::bad});
   return out;

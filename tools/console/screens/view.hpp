@@ -38,7 +38,8 @@ enum view_index : std::uint8_t {
   at_journal,
   at_findings,
   at_supervision,
-  at_waits
+  at_waits,
+  at_links
 };
 
 extern const view cluster_view;
@@ -50,10 +51,11 @@ extern const view journal_view;
 extern const view findings_view;
 extern const view supervision_view;
 extern const view waits_view;
+extern const view links_view;
 
-inline constexpr std::array<const view*, 9> views{&cluster_view,  &actors_view,     &writes_view,
-                                                  &address_view,  &files_view,      &journal_view,
-                                                  &findings_view, &supervision_view, &waits_view};
+inline constexpr std::array<const view*, 10> views{&cluster_view,  &actors_view,      &writes_view, &address_view,
+                                                   &files_view,    &journal_view,     &findings_view,
+                                                   &supervision_view, &waits_view,    &links_view};
 
 // What several views show.
 
@@ -69,6 +71,8 @@ inline constexpr std::array<const view*, 9> views{&cluster_view,  &actors_view, 
 [[nodiscard]] text_line chart_line(const scene& now, const member* of, std::string_view label,
                                    std::string_view key, std::string (*form)(double));
 
+/// The state of a link with its round trip and loss. `link` may be null.
+[[nodiscard]] cell link_cell(const line* link);
 /// The virtual address in a sentence; empty: there is none.
 [[nodiscard]] cell address_summary(const scene& now);
 /// One line for each member with a faulty part: what it cannot do, and why.

@@ -58,6 +58,11 @@ struct finding {
 /// The part of the remedy of `member-away` that does not apply to a member that is known to run. Every release uses this text.
 inline constexpr std::string_view removal_advice = "; if the member is permanently lost: holdfast system ha remove ";
 
+/// Further parts of `member-away`, which a client needs if it reaches a member that the other members do not.
+inline constexpr std::string_view no_margin = "; one more failure stops all writes";
+inline constexpr std::string_view cut_off_text = "is running, but cut off from the other members";
+inline constexpr std::string_view cut_off_remedy = "check the firewalls and routes between its host and the other members";
+
 /// The worst first, each followed by its consequences, and one at most for each rule and member.
 /// `now_s`: seconds since the Unix epoch.
 [[nodiscard]] std::vector<finding> examine(const std::vector<examined_member>& members, std::uint64_t now_s);
