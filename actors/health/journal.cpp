@@ -1,6 +1,7 @@
 #include "actors/health/journal.hpp"
 
 #include "actors/protocol/health_json.hpp"
+#include "actors/runtime/clock.hpp"
 #include "util/json_text.hpp"
 #include "util/log_line.hpp"
 #include "util/wall_clock.hpp"
@@ -66,7 +67,7 @@ std::map<std::uint64_t, journal_entry> read_files(const std::filesystem::path& f
 
 /// How far the wall clock is ahead of the steady one.
 std::int64_t wall_offset_ms() {
-  return msg::wall_ms() - std::chrono::steady_clock::now().time_since_epoch() / std::chrono::milliseconds(1);
+  return msg::wall_ms() - runtime::clock::now().time_since_epoch() / std::chrono::milliseconds(1);
 }
 
 /// `torn`: the file may end within a line. False: it could not be written.

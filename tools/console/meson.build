@@ -4,7 +4,7 @@ display_lib = static_library('holdfast_display', 'display.cpp', include_director
   dependencies: [dependency('ncursesw'), store_dep], override_options: cli_options)
 console_lib = static_library('holdfast_console',
   'condition.cpp', 'connection.cpp', 'etcd_summary.cpp', 'feed.cpp', 'keys.cpp', 'line.cpp', 'live.cpp', 'model.cpp', 'reach.cpp',
-  'recording.cpp', 'standing_findings.cpp',
+  'recording.cpp', 'repeated_events.cpp', 'standing_findings.cpp',
   'run_actors.cpp', 'run_console.cpp', 'run_journal.cpp', 'run_trace.cpp', 'space_summary.cpp', 'verdict.cpp', 'write_path.cpp',
   'screens/actors_view.cpp', 'screens/address_view.cpp', 'screens/cluster_view.cpp', 'screens/files_view.cpp',
   'screens/findings_view.cpp', 'screens/frame.cpp', 'screens/inspection.cpp', 'screens/journal_view.cpp', 'screens/links_view.cpp',

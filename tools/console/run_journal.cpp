@@ -1,9 +1,11 @@
 // journal: the journals of all members as one.
 #include "tools/console/connection.hpp"
+#include "tools/console/repeated_events.hpp"
 #include "tools/console/runs.hpp"
 #include "tools/console/screens/text.hpp"
 #include "util/wall_clock.hpp"
 
+#include <boost/algorithm/string/predicate.hpp>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -22,8 +24,8 @@ constexpr std::chrono::milliseconds sorting_time{300};
 
 class journal_printer {
 public:
-  journal_printer(const surroundings& around, const journal_wish& wished)
-      : around_{around}, wished_{wished} {}
+  journal_printer(const surroundings& around, const journal_wish& wished, std::int64_t until_ms)
+      : around_{around}, wished_{wished}, until_ms_{until_ms} {}
 
   void take(const received& one) {
     seen.apply(one.told);
@@ -40,11 +42,23 @@ public:
     int widest = 0;
     for (const auto& one : seen.members())
       widest = std::max(widest, cells_of(one.name));
-    auto left = waiting_.size();
-    for (const auto& [place, one] : std::exchange(waiting_, {})) {
-      if (left-- <= most)
-        around_.out << (wished_.json ? one.json : sentence(*one.told, widest)) << "\n";
+    const auto batch = std::exchange(waiting_, {});
+    for (const auto& [place, one] : batch)
+      events_.expect(*one.told);
+    std::vector<std::string> lines;
+    for (const auto& [place, one] : batch) {
+      const auto text = sentence(*one.told, widest);
+      // Releases before 0.6.0 send later entries too.
+      if (std::get<0>(place) > until_ms_ || !boost::algorithm::icontains(text, wished_.filter))
+        continue;
+      // Programs may look for the entry of one member, so they get all of them.
+      if (const bool repeats = events_.repeats(*one.told); wished_.json)
+        lines.push_back(repeats ? one.json.substr(0, one.json.rfind('}')) + R"(,"Repeat":true})" : one.json);
+      else if (!repeats)
+        lines.push_back(text);
     }
+    for (auto at = lines.size() - std::min(lines.size(), most); at < lines.size(); ++at)
+      around_.out << lines[at] << "\n";
     around_.out.flush();
   }
 
@@ -73,6 +87,8 @@ private:
 
   const surroundings& around_;
   const journal_wish& wished_;
+  std::int64_t until_ms_;
+  repeated_events events_;
   std::map<std::string, std::set<std::int64_t>> known_; ///< Entry by Node
   std::map<merged_journal::place, received> waiting_;
 };
@@ -81,14 +97,16 @@ private:
 
 void run_journal(const surroundings& around, const journal_wish& wished) {
   const auto since_ms = wished.since ? std::max<std::int64_t>(msg::wall_ms() - wished.since->count(), 0) : 0;
+  const auto until_ms = wished.until ? std::max<std::int64_t>(msg::wall_ms() - wished.until->count(), 0) : INT64_MAX;
+  if (until_ms < since_ms)
+    throw failure{"--until is before --since: a time of day means its last occurrence, so add the date"};
+  const bool searches = wished.since || wished.until || !wished.filter.empty();
+  auto history = history_of(false, searches ? most_entries : usual_entries, since_ms);
+  history.fields += wished.until ? fmt::format(R"(,"UntilMs":{})", until_ms) : "";
   const auto kinds =
       wished.follow ? std::vector<std::string>{"node", "journal"} : std::vector<std::string>{"node"};
-  cluster_connection cluster{around.config,
-                             around.make_transport(),
-                             {watch_of(kinds, journal_pace),
-                              history_of(false, wished.since ? most_entries : usual_entries, since_ms)},
-                             journal_pace};
-  journal_printer printer{around, wished};
+  cluster_connection cluster{around.config, around.make_transport(), {watch_of(kinds, journal_pace), history}, journal_pace};
+  journal_printer printer{around, wished, until_ms};
   cluster.gather(
       printer.seen, [&printer](const received& one) { printer.take(one); }, false);
   printer.tell_what_lacks();

@@ -40,6 +40,8 @@ struct journal_wish {
   std::optional<std::chrono::milliseconds> since; ///< so long ago
   bool follow = false;
   bool json = false;
+  std::optional<std::chrono::milliseconds> until{}; ///< so long ago
+  std::string filter{};
 };
 
 struct actor_options {

@@ -107,6 +107,7 @@ msg::result<console_command, console_refusal> parse_console_command(std::string_
   out.top = read.number("Top", 0, 0, any);
   out.sort = msg::text_at(doc, "Sort");
   out.since_ms = static_cast<std::int64_t>(read.number("SinceMs", 0, 0, any));
+  out.until_ms = static_cast<std::int64_t>(read.number("UntilMs", any, 0, any));
   out.last = read.number("Last", out.last, 0, 5000);
   out.write = read.number("Write", 0, 1, any);
   out.actor = msg::text_at(doc, "Actor");

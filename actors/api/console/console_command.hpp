@@ -23,6 +23,7 @@ struct console_command {
   std::uint64_t top = 0; ///< 0: all
   std::string sort;
   std::int64_t since_ms = 0;
+  std::int64_t until_ms = INT64_MAX;
   std::uint64_t last = 200;
   std::uint64_t write = 0;
   std::string actor;

@@ -333,6 +333,7 @@ awaitable<std::string> console_session::tell_history(const console_command& comm
   query.history = command.wants("node");
   query.past_entries = command.wants("journal") ? command.last : 0;
   query.past_since_ms = command.since_ms;
+  query.past_until_ms = command.until_ms;
   const bool bounded = query.past_entries > 0 && !who_->superuser();
   const auto until = bounded ? steady::now() + history_time : steady::time_point::max();
   std::shared_ptr<void> counted;

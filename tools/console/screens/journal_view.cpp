@@ -1,4 +1,5 @@
 // The journals of all members as one list, the newest entry last.
+#include "tools/console/repeated_events.hpp"
 #include "tools/console/screens/view.hpp"
 
 #include <fmt/format.h>
@@ -13,13 +14,13 @@ table entries_from(const scene& now, std::ptrdiff_t most) {
   table out{{{"WHEN"}, {"MEMBER", holds::word}, {"EVENT", holds::word, 1}, {"WHAT", holds::sentence}},
             {},
             "no entries"};
-  const auto& all = now.seen.journal().entries();
+  const auto all = distinct_events(now.seen.journal());
   for (auto at = std::prev(all.end(), std::min(most, std::ssize(all))); at != all.end(); ++at) {
-    const line& entry = *at->second;
+    const line& entry = **at;
     out.rows.push_back(
         {fmt::format("{} {}", entry.text("Node"), entry.whole("Entry")),
          entry.text("Node"),
-         at->second,
+         *at,
          {{as_moment(entry.whole("AtMs"), now.seen.now_ms()), entry.number("AtMs"), tone::faint},
           {now.seen.name_of(entry.text("Node"))},
           {entry.text("Event"), 0, tone::faint},

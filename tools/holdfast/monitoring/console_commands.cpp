@@ -77,7 +77,11 @@ void add_console_commands(CLI::App& app, context& c) {
           "--since", [j](const std::string& word) { j->since = time_since(word); },
           "where to start, such as 2h, 14:30 or a date; default: the last 200 entries")
       ->type_name("TIME");
-  journal->add_flag("--follow", j->follow, "keep printing new entries");
+  auto* until = journal->add_option_function<std::string>(
+      "--until", [j](const std::string& word) { j->until = time_since(word); }, "where to end, in the same forms");
+  until->type_name("TIME");
+  journal->add_option("--filter", j->filter, "only entries that contain this text, in any case");
+  journal->add_flag("--follow", j->follow, "keep printing new entries")->excludes(until);
   journal->add_flag("--json", j->json, "print one JSON object per line");
   journal->callback([j, &c] {
     j->json = j->json || c.config.output.wants_json();
