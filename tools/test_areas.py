@@ -26,6 +26,7 @@ AREAS = {
     "actors/api/forward": "api/forwarding cluster/member_calls",
     "actors/api/http": "api/",
     "actors/api/keys": "services/key services/locks chaos/keys-",
+    "actors/api/locks": "monitoring/lock_waits",
     "actors/api/objects": "api/input_objects api/one_object api/large_fleet cli/apply cli/cli.py clients/one_node",
     "actors/api/rebar": "clients/ provisioning/ api/input_objects previous/newer_rules",
     "actors/api/rebar/boot": "boot/ provisioning/ services/first_boot previous/old_bootenvs",

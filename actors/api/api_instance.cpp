@@ -7,6 +7,7 @@
 #include "actors/api/forward/forward_rules.hpp"
 #include "actors/api/forward/inner_exchange.hpp"
 #include "actors/api/keys/key_expiry.hpp"
+#include "actors/api/locks/lock_waits.hpp"
 #include "actors/api/objects/object_routes.hpp"
 #include "actors/api/system/metrics.hpp"
 #include "actors/api/system/open_routes.hpp"
@@ -88,6 +89,7 @@ api_instance::api_instance(instance_parts parts)
   add_backup_job_routes(router_, system_);
   add_key_routes(router_, key_expiry_);
   add_system_routes(router_, system_);
+  console_.client_waits = lock_waits;
   add_console_routes(router_, console_);
   add_file_status_routes(router_, [this] { return system_.node.ha_state()->consensus_id; });
   parts_.add_routes(router_, system_);

@@ -132,8 +132,7 @@ std::vector<audit::change> audited_changes(const pb::Request& request,
 
 audit::entry audit_entry_of(const queued_call& call, bool committed) {
   const auto [name, key] = summary_of(call.call.request());
-  audit::entry out{call.user, call.client ? call.client->origin->peer : call.call.client(), std::string(name),
-                   call.audited};
+  audit::entry out{call.user, call.client_address(), std::string(name), call.audited};
   if (committed)
     out.result = audit::outcome::done;
   else

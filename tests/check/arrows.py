@@ -23,7 +23,7 @@ TOP_LEVEL = {"actors", "messages", "net", "tests", "tools", "subprojects", "docs
 # The folders of actors/api from the lowest up. Each sees itself and what stands in an earlier line; those of one
 # line do not see each other. Files beside the folders stand above them all.
 API_FOLDERS = [["http"], ["access", "web"], ["forward"], ["objects"], ["files"], ["events"], ["system"],
-               ["console", "etcd", "fast", "keys", "rebar"]]
+               ["console", "etcd", "fast", "keys", "locks", "rebar"]]
 GENERIC_API = r"actors/api/(?!rebar/)|actors/serving/|subprojects/objects/(?!tests/)"
 # What other components may use of CAF. Its later releases changed the rest.
 CAF_INTERFACE = ("actor actor_addr actor_cast actor_config actor_id actor_system anon_send anon_send_exit atom atom_constant detached "

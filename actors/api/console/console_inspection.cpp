@@ -35,7 +35,7 @@ void console_session::take_waiting(const relay& from, const std::string& line) {
     actors.push_back(std::move(*report));
 }
 
-void console_session::send_chains(const console_command& command) {
+awaitable<void> console_session::send_chains(const console_command& command) {
   std::vector<std::string> silent;
   for (const auto& member : members_) {
     auto& reports = waiting_[member.consensus_id];
@@ -46,6 +46,8 @@ void console_session::send_chains(const console_command& command) {
   auto chains = protocol::explain_waits(waiting_);
   if (!relays_others_) // it has not asked them
     std::erase_if(chains, [this](const auto& one) { return one.steps.front().member != out_.self.id; });
+  if (auto view = with_.system.shared.store.at_once(msg::consistency::local); view && relays_others_ && with_.client_waits)
+    std::ranges::move(co_await with_.client_waits(std::move(view)), std::back_inserter(chains));
   msg::json_object line;
   json::field_writer{line.writer()}("Id", command.id, "Unreported", silent, "Chains", chains);
   out_.send("waits", line.take());

@@ -5,6 +5,7 @@
 
 #include "actors/api/console/member_dialler.hpp"
 #include "actors/api/events/log_ring.hpp"
+#include "actors/protocol/inspection/report.hpp"
 #include "actors/serving/write_book.hpp"
 #include "actors/api/system/system_services.hpp"
 
@@ -18,6 +19,8 @@ struct console_services {
   write_book& writes;
   runtime::directory_ptr directory;
   std::shared_ptr<log_ring> ring; ///< may be null
+  /// Waits that no actor knows of, because they lie between clients. May be empty.
+  std::function<boost::asio::awaitable<std::vector<protocol::wait_chain>>(msg::view_ptr)> client_waits{};
   member_dialler members{};
   std::size_t open = 0; ///< streams, those that other members relay included
   std::map<std::string, std::size_t, std::less<>> open_by_user{}; ///< no entry is 0

@@ -127,7 +127,7 @@ awaitable<void> console_session::obey(std::string text) {
     why = co_await carry_out(*command);
     auto elsewhere = co_await wait_for_relays();
     if (command->what == console_command::verb::why) // it names the members that did not report
-      send_chains(*command);
+      co_await send_chains(*command);
     else if (why.empty())
       why = std::move(elsewhere);
   }

@@ -78,7 +78,7 @@ private:
   // console_inspection.cpp
   boost::asio::awaitable<std::string> send_inspection(const console_command& command);
   void take_waiting(const relay& from, const std::string& line);
-  void send_chains(const console_command& command);
+  boost::asio::awaitable<void> send_chains(const console_command& command);
 
   console_services& with_;
   boost::asio::any_io_executor loop_;

@@ -1,6 +1,7 @@
 #include "actors/api/keys/key_routes.hpp"
 
 #include "actors/api/access/sealing_secret.hpp"
+#include "actors/api/http/client_address.hpp"
 #include "actors/api/http/first_loop.hpp"
 #include "actors/api/http/preconditions.hpp"
 #include "actors/api/keys/key_expiry.hpp"
@@ -13,6 +14,7 @@
 #include "store/cluster_records.hpp"
 #include "util/json_text.hpp"
 #include "util/limit_values.hpp"
+#include "util/wall_clock.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -109,6 +111,8 @@ key_response write_keys(request_context& ctx, key_transaction& wanted) {
       ctx.body_digest = net::hmac_sha256_hex(read_param_secret(*view), ctx.body_digest);
   }
   view.reset();
+  if (std::ranges::any_of(wanted.changes, [](const auto& one) { return one.second.ttl_ms != 0; }))
+    wanted.origin = {ctx.who->name(), std::string(client_of(ctx.head())), msg::wall_ms()};
   planner plan = [&ctx, &wanted](const msg::view_ptr& over) {
     if (ctx.head().method != net::http_method::post)
       apply_key_headers(ctx, *over, wanted);

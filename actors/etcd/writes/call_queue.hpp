@@ -40,6 +40,10 @@ struct queued_call {
   std::vector<audit::change> audited; ///< the same; empty without --audit-writes
   runtime::watched_value<bool> changes;
 
+  /// ip:port, also if another member has forwarded the call.
+  [[nodiscard]] const std::string& client_address() const {
+    return client ? client->origin->peer : call.client();
+  }
   void set_error(const status& error);
   /// Throws the result if it is an error.
   void require_success() const;

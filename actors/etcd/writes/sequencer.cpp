@@ -220,6 +220,9 @@ runtime::task sequencer::evaluate(const store_state& state, keyspace& keys, queu
     const lease_clock clock{timers, runtime::clock::now(), random_number};
     const caller from{*who, call.call.member_id(), &clock, &reserve_, who->name()};
     const auto& request = call.call.request();
+    keys.origin.user = who->name();
+    keys.origin.client = call.client_address();
+    keys.origin.at_ms = request.has_import_step() ? 0 : msg::wall_ms();
     call.result.Clear();
     const std::function<void()> work = [&] {
       keys.roll_back(before);

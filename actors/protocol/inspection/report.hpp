@@ -101,8 +101,8 @@ struct actor_report {
 };
 
 struct chain_step {
-  std::string member{}; ///< ConsensusID
-  std::string name{};   ///< of the member
+  std::string member{}; ///< ConsensusID; empty for a client
+  std::string name{};   ///< of the member, or the client's host
   std::string actor{};
   std::string text{}; ///< continues "ACTOR on NAME: "
 

@@ -3,6 +3,7 @@
 #include "util/wire.hpp"
 
 #include <cassert>
+#include <charconv>
 
 namespace holdfast::etcd {
 
@@ -143,6 +144,15 @@ head_record decode_head(std::string_view bytes) {
   visit_head_fields(out, [&in](auto&... fields) { read_varints(in, fields...); });
   assert(in.ok());
   return out;
+}
+
+std::string_view lock_name_of(std::string_view key, std::int64_t lease) {
+  const auto slash = key.rfind('/');
+  std::array<char, 17> digits{};
+  const auto* end = std::to_chars(digits.begin(), digits.end(), lease, 16).ptr;
+  const bool matches =
+      slash != std::string_view::npos && key.substr(slash + 1) == std::string_view(digits.data(), end);
+  return matches ? key.substr(0, slash) : std::string_view();
 }
 
 } // namespace holdfast::etcd

@@ -2,6 +2,7 @@
 
 #include "etcd/limits.hpp"
 #include "etcd/status.hpp"
+#include "util/json_fields.hpp"
 #include "util/memory_budgets.hpp"
 #include "util/work_meter.hpp"
 
@@ -22,7 +23,8 @@ void attach_key(keyspace& keys, std::int64_t id, std::string_view name) {
     throw status(code::resource_exhausted,
                  std::string("a lease holds at most 10,000 keys and 1 MiB of key names") + until_upgraded);
   keys.put(table::leases, key, encode_lease(lease));
-  keys.put(table::lease_keys, key + std::string(name), {});
+  const bool is_lock = keys.origin.at_ms != 0 && !lock_name_of(name, id).empty();
+  keys.put(table::lease_keys, key + std::string(name), is_lock ? json::encode(keys.origin) : std::string());
 }
 
 void detach_key(keyspace& keys, std::int64_t id, std::string_view name) {

@@ -37,7 +37,7 @@ std::chrono::milliseconds lock_request_limit(std::chrono::milliseconds ttl) {
 
 cluster_lock::cluster_lock(const client_options& options, const std::string& name,
                            std::chrono::milliseconds ttl)
-    : client_(options, lock_request_limit(ttl)), key_("locks/" + name), ttl_(ttl),
+    : client_(options, lock_request_limit(ttl)), key_(std::string(msg::lock_keys) + name), ttl_(ttl),
       identity_(new_holder_identity()), queue_(client_, key_) {
   if (const auto defect = msg::key_name_defect(key_); !defect.empty())
     throw failure{"invalid lock name '" + name + "': " + defect};

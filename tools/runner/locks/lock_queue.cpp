@@ -1,6 +1,7 @@
 #include "tools/runner/locks/lock_queue.hpp"
 
 #include "crypto/random.hpp"
+#include "store/key_records.hpp"
 #include "tools/client/documents/json_access.hpp"
 #include "util/http_status.hpp"
 
@@ -10,7 +11,7 @@ namespace holdfast::cli {
 
 namespace {
 
-constexpr const char* queue_directory = "/.queue/";
+const std::string queue_directory(msg::lock_queue_directory);
 /// How long a killed waiter can delay those behind it.
 constexpr const char* place_lifetime = "5s";
 constexpr std::chrono::seconds place_renewal{1};

@@ -102,7 +102,7 @@ export function graph(state, member) {
 
 const chain = ({Waiter, Count, ForMs, Steps}) => section(
   `${Waiter} on ${Steps[0].Name}${ForMs > 0 ? `, for ${millis(ForMs)}` : ''}${Count > 1 ? `, and ${count(Count - 1)} like it` : ''}`, null,
-  table('Chain of waits', [{title: 'Actor', cell: one => link(one.Actor, 'actors', one.Member, one.Actor)}, {title: 'Member', cell: one => one.Name},
+  table('Chain of waits', [{title: 'Actor', cell: one => (one.Member ? link(one.Actor, 'actors', one.Member, one.Actor) : one.Actor)}, {title: 'Member', cell: one => one.Name},
     {title: 'What it does', long: true, cell: one => [one === Steps.at(-1) && [badge('warning', 'cause'), ' '], one.Text]}], Steps));
 
 export const waits = {

@@ -9,6 +9,14 @@ const KEYS_PER_PAGE = 100;
 
 const lifetime = key => (key.TtlMs ? `${span(key.TtlMs)}${key.Revoked ? ', revoked' : ''}` : NONE);
 
+// The places in the queue of a lock are shown as a number beside that lock.
+const lockOf = key => key.TtlMs > 0 && key.Key.match(/^(locks\/.+)\/\.queue\/[^/]+$/)?.[1];
+
+function withoutWaiters(page) {
+  const isShown = name => page.some(one => one.Key === name);
+  return page.filter(one => !isShown(lockOf(one))).map(one => ({...one, waiters: page.filter(other => lockOf(other) === one.Key).length}));
+}
+
 function loadKeys(state, prefix, from) {
   Object.assign(state, {prefix, from});
   load(state, 'page', readValue(state, 'kv', {prefix, from, values: 'false'}));
@@ -22,11 +30,11 @@ function keyList(state) {
     h('button', {disabled: !!state.draft, onclick: () => beginEdit(state, null, state.prefix)}, 'New key')];
   return section('Keys', tools, problem(state.error), editor(state, name => (location.hash = place('keys', name))),
     !!state.page && table('Keys', [
-      {title: 'Key', long: true, cell: one => link(one.Key, 'keys', one.Key)},
+      {title: 'Key', long: true, cell: one => [link(one.Key, 'keys', one.Key), one.waiters > 0 && [' ', link(`(${count(one.waiters)} waiting)`, 'waits')]]},
       {title: 'Revision', number: true, cell: one => one.Revision},
       {title: 'Lifetime', cell: lifetime},
       {title: 'Sealed', cell: one => (one.Sealed ? 'yes' : 'no')},
-    ], all.slice(0, KEYS_PER_PAGE), {none: 'No keys.'}),
+    ], withoutWaiters(all.slice(0, KEYS_PER_PAGE)), {none: 'No keys.'}),
     !!(next || state.from) && h('footer.tools',
       h('button', {disabled: !state.from, onclick: () => loadKeys(state, state.prefix)}, 'First'),
       h('button', {disabled: !next, onclick: () => loadKeys(state, state.prefix, next)}, 'Next')));

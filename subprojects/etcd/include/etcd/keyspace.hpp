@@ -3,6 +3,7 @@
 #pragma once
 
 #include "etcd/records.hpp"
+#include "store/lock_origin.hpp"
 #include "store/object_view.hpp"
 
 #include <map>
@@ -73,6 +74,7 @@ public:
   /// The store takes only transactions that delete something, so puts and grants are refused.
   bool deletions_only = false;
   space_limits room;
+  msg::lock_origin origin;   ///< of the current request
   bool allows_large = false; ///< every node reads large_work_format
   std::vector<deferred_deletion>
       deferred; ///< by the last request, whose later operations must not see their keys

@@ -6,7 +6,7 @@
 //                                              text name, and the value up to the end
 //   _etcd_keys        name                     the newest position, u8 1 if that is a deletion
 //   _etcd_leases      lease ID                 varint TTL in seconds, varint keys, varint bytes of their names
-//   _etcd_lease_keys  lease ID and name        empty
+//   _etcd_lease_keys  lease ID and name        empty; for a lock, store/lock_origin.hpp as JSON
 //   _etcd_state       "head"                   the fields of head_record in order, each a varint
 //   _etcd_state       "port/" and ConsensusID  that member's etcd port, in decimal
 //   _etcd_state       "deleting/" and position lease ID, text first key, and the range's end; format 5, see deletion.hpp
@@ -78,6 +78,9 @@ struct lease_record {
 [[nodiscard]] lease_record decode_lease(std::string_view bytes);
 [[nodiscard]] std::string encode_lease_id(std::int64_t id);
 [[nodiscard]] std::int64_t decode_lease_id(std::string_view bytes);
+
+/// etcd's clients hold or await the lock NAME with the key NAME/LEASE, in hexadecimal. Empty for any other key.
+[[nodiscard]] std::string_view lock_name_of(std::string_view key, std::int64_t lease);
 
 /// What remains of a deletion that takes several log entries.
 struct deferred_deletion {

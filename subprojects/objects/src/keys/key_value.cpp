@@ -2,6 +2,7 @@
 
 #include "objects/access/identity.hpp"
 #include "util/base64.hpp"
+#include "util/json_fields.hpp"
 #include "util/json_text.hpp"
 #include "util/limit_values.hpp"
 #include "util/work_meter.hpp"
@@ -20,6 +21,8 @@ stored_key_value parse_key_value(std::string_view record) {
   out.ttl_ms = json::number_at(*doc, "TtlMs");
   out.revoked = json::flag_at(*doc, "Revoked");
   out.request = json::text_at(*doc, "Request");
+  if (const auto* origin = json::object_at(*doc, "Origin"))
+    out.origin = json::decode<msg::lock_origin>(json::compact(*origin)).value_or(msg::lock_origin{});
   return out;
 }
 
@@ -33,6 +36,8 @@ std::string key_record_of(const stored_key_value& value) {
     out.number("TtlMs", value.ttl_ms).flag("Revoked", value.revoked);
   if (!value.request.empty())
     out.text("Request", value.request);
+  if (value.origin.at_ms != 0)
+    out.raw("Origin", json::encode(value.origin));
   return out.take();
 }
 

@@ -148,6 +148,8 @@ private:
     stored_key_value stored;
     stored.ttl_ms = change.ttl_ms;
     stored.request = wanted_.request;
+    if (change.ttl_ms != 0 && key.starts_with(msg::lock_keys))
+      stored.origin = wanted_.origin;
     if (sealed)
       stored.sealed = seal(key, *change.value);
     else

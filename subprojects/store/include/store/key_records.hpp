@@ -7,7 +7,7 @@
 
 namespace holdfast::msg {
 
-/// {"Value": base64} or {"Sealed": a sealed value}, with the optional fields TtlMs, Revoked and Request.
+/// {"Value": base64} or {"Sealed": a sealed value}, with the optional fields TtlMs, Revoked, Request and Origin.
 inline constexpr std::string_view keys_prefix = "_kv";
 /// The bytes that each key counts against the quota.
 inline constexpr std::string_view key_sizes_prefix = "_kv_size";
@@ -16,6 +16,10 @@ inline constexpr std::string_view key_lifetimes_prefix = "_kv_ttl";
 inline constexpr std::string_view sealed_keys_prefix = "_kv_sealed";
 /// One record for each deleted key, at the revision of the deletion.
 inline constexpr std::string_view key_tombstones_prefix = "_kv_deleted";
+
+/// A lock is the key locks/NAME with a lifetime. Its waiters have keys below locks/NAME/.queue/.
+inline constexpr std::string_view lock_keys = "locks/";
+inline constexpr std::string_view lock_queue_directory = "/.queue/";
 
 inline constexpr std::string_view key_state_prefix = "_kv_state";
 /// Its revision identifies who may renew and expire keys.

@@ -4,6 +4,7 @@
 #include "crypto/sealed_value.hpp"
 #include "objects/model/caller.hpp"
 #include "store/key_records.hpp"
+#include "store/lock_origin.hpp"
 
 namespace holdfast::api {
 
@@ -13,6 +14,7 @@ struct stored_key_value {
   std::uint64_t ttl_ms = 0; ///< 0: it never expires
   bool revoked = false;
   std::string request; ///< digest of the Idempotency-Key that wrote it, so that a retry can find the revision
+  msg::lock_origin origin;
 };
 
 [[nodiscard]] stored_key_value parse_key_value(std::string_view record);

@@ -19,6 +19,7 @@ struct key_transaction {
   std::map<std::string, key_change> changes;
   std::string replace_prefix; ///< keys below it that are not in `changes` are deleted
   std::string request;        ///< see stored_key_value
+  msg::lock_origin origin;    ///< stored with the keys of locks
 };
 
 /// The body of POST kv. Unknown fields are refused, because a misspelt condition would protect nothing.
