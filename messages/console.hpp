@@ -99,6 +99,7 @@ struct finding_change {
   std::int64_t ended_ms = 0;
   std::string_view cause_rule{}; ///< a literal; empty: it follows from no other finding
   std::string cause_member{};
+  std::vector<std::string> peers{}; ///< ConsensusIDs at the other ends of its links
   static void fields(auto& self, auto&& map) {
     map("Rule", self.rule, "Severity", self.severity, "Member", self.member, "MemberName", self.member_name,
         "What", self.what, "Remedy", self.remedy, "Since", self.since_ms, "Ended", self.ended_ms);

@@ -34,7 +34,7 @@ std::chrono::nanoseconds cpu_of_process() {
 msg::finding_change change_of(const findings::told_finding& told) {
   return {told.found.rule->id, to_string(told.found.how), told.found.member, told.member_name,
           told.found.what,     told.found.remedy,         told.since_ms,     told.ended_ms,
-          told.found.cause_rule, told.found.cause_member};
+          told.found.cause_rule, told.found.cause_member, told.found.peers};
 }
 
 void note_in_journal(const findings::told_finding& told) {

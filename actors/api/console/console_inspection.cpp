@@ -36,6 +36,9 @@ void console_session::take_waiting(const relay& from, const std::string& line) {
 }
 
 awaitable<void> console_session::send_chains(const console_command& command) {
+  msg::health_query standing;
+  standing.findings_after = 0;
+  const auto health = co_await with_.system.node.health(standing);
   std::vector<std::string> silent;
   for (const auto& member : members_) {
     auto& reports = waiting_[member.consensus_id];
@@ -43,10 +46,12 @@ awaitable<void> console_session::send_chains(const console_command& command) {
     if (reports.actors.empty())
       silent.push_back(member.name);
   }
-  auto chains = protocol::explain_waits(waiting_);
+  auto chains =
+      protocol::explain_waits(waiting_, health ? health->findings : std::vector<msg::finding_change>());
   if (!relays_others_) // it has not asked them
     std::erase_if(chains, [this](const auto& one) { return one.steps.front().member != out_.self.id; });
-  if (auto view = with_.system.shared.store.at_once(msg::consistency::local); view && relays_others_ && with_.client_waits)
+  if (auto view = with_.system.shared.store.at_once(msg::consistency::local);
+      view && relays_others_ && with_.client_waits)
     std::ranges::move(co_await with_.client_waits(std::move(view)), std::back_inserter(chains));
   msg::json_object line;
   json::field_writer{line.writer()}("Id", command.id, "Unreported", silent, "Chains", chains);

@@ -32,7 +32,10 @@ std::string obstacle_of(const actor_report& actor) {
 
 class chain_builder {
 public:
-  explicit chain_builder(const cluster_reports& cluster) : cluster_(cluster) {
+  chain_builder(const cluster_reports& cluster, const std::vector<msg::finding_change>& findings)
+      : cluster_(cluster) {
+    std::ranges::copy_if(findings, std::back_inserter(bad_links_),
+                         [](const auto& one) { return !one.peers.empty(); });
     for (const auto& [id, member] : cluster) {
       for (const auto& actor : member.actors)
         add_chains({&id, &actor});
@@ -53,6 +56,10 @@ public:
     std::vector<wait_chain> out;
     std::vector<wait_chain>
         repeated; // these come last, so that many victims of one cause do not hide another
+    out.reserve(bad_links_.size() + found_.size());
+    for (const auto& link : bad_links_)
+      out.push_back(
+          {"messages between members", 1, -1, {{link.member, link.member_name, "links", link.what}}});
     for (auto& [chain, visited] : found_) {
       if (covered.contains(visited.front()))
         continue;
@@ -123,6 +130,14 @@ private:
     return nullptr;
   }
 
+  /// Null: none of its links is known to be bad.
+  [[nodiscard]] const msg::finding_change* bad_link_of(const std::string& id) const {
+    const auto found = std::ranges::find_if(bad_links_, [&id](const auto& one) {
+      return one.member == id || std::ranges::count(one.peers, id) > 0;
+    });
+    return found == bad_links_.end() ? nullptr : &*found;
+  }
+
   void add_absence(const std::string& id, const std::string& actor) {
     const actor_report absent{actor};
     const auto member = cluster_.find(id);
@@ -130,6 +145,8 @@ private:
       return add_step({&id, &absent}, &id,
                       member == cluster_.end() ? "is not on a known member"
                                                : "is not enabled on this member");
+    if (const auto* link = bad_link_of(id))
+      return add_step({&id, &absent}, &member->second, "did not report: " + link->what);
     const bool linked = std::ranges::any_of(cluster_, [&](const auto& other) {
       const auto* peer = find(other.first, "peer:" + member->second.name);
       return peer != nullptr && peer->status == "running";
@@ -180,19 +197,23 @@ private:
     else if (next->queued_ms >= notable_wait_ms)
       add_step({member, next}, next,
                fmt::format("is {} behind, with {} queued", duration_text(next->queued_ms), next->queued));
+    else if (const auto* link = member != at.member ? bad_link_of(*member) : nullptr)
+      add_step({member, next}, &wait.actor, "is not waiting: " + link->what);
     else if (member != at.member)
       add_step({member, next}, &wait.actor,
                "is not waiting: check the network from " + cluster_.at(*at.member).name);
   }
 
   const cluster_reports& cluster_;
+  std::vector<msg::finding_change> bad_links_;
   std::vector<path> found_; ///< the last one is being built
 };
 
 } // namespace
 
-std::vector<wait_chain> explain_waits(const cluster_reports& cluster) {
-  return chain_builder(cluster).take();
+std::vector<wait_chain> explain_waits(const cluster_reports& cluster,
+                                      const std::vector<msg::finding_change>& findings) {
+  return chain_builder(cluster, findings).take();
 }
 
 actor_report only_waits(actor_report report) {

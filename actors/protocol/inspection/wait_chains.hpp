@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/protocol/inspection/report.hpp"
+#include "messages/console.hpp"
 
 #include <map>
 
@@ -14,8 +15,10 @@ struct member_reports {
 using cluster_reports = std::map<std::string, member_reports>; ///< by ConsensusID
 
 /// One chain for each request, task and actor that is held up, unless it is part of another chain, and one for each user
-/// with a high request rate. At most 48, the longest chains first.
-[[nodiscard]] std::vector<wait_chain> explain_waits(const cluster_reports& cluster);
+/// with a high request rate. At most 48, the longest chains first. The findings about links precede them, and explain the waits
+/// that end at a member with such a link.
+[[nodiscard]] std::vector<wait_chain> explain_waits(const cluster_reports& cluster,
+                                                    const std::vector<msg::finding_change>& findings = {});
 
 /// Without what explain_waits() does not need.
 [[nodiscard]] actor_report only_waits(actor_report report);
