@@ -81,23 +81,37 @@ constexpr auto audited_events = std::to_array<audited_event>({
     {"api_certificate_renewed", "update", "certificates/node"},
 });
 
-std::string changed_fields(std::string_view before, std::string_view after) {
+/// Those of `one` that `other` lacks.
+std::string roles_only_in(const rapidjson::Value& one, const rapidjson::Value& other) {
+  std::set<std::string_view> known;
+  for (const auto& role : json::array_at(other, "Roles"))
+    known.insert(json::text(role));
+  std::string out;
+  for (const auto& role : json::array_at(one, "Roles"))
+    if (known.insert(json::text(role)).second)
+      out.append(out.empty() ? "" : ",").append(json::text(role));
+  return out;
+}
+
+void name_differences(std::string_view before, std::optional<std::string_view> after, change& into) {
   constexpr std::size_t largest = std::size_t{64} << 10; // this runs on the event loop
   rapidjson::Document old_object;
   rapidjson::Document new_object;
-  if (std::max(before.size(), after.size()) > largest || !msg::parse_object(before, old_object) ||
-      !msg::parse_object(after, new_object))
-    return {};
+  if (std::max(before.size(), after.value_or("").size()) > largest ||
+      !msg::parse_object(before, old_object) || !msg::parse_object(after.value_or("{}"), new_object))
+    return;
+  into.roles = roles_only_in(new_object, old_object);
+  into.roles_revoked = roles_only_in(old_object, new_object);
+  if (!after)
+    return;
   const auto text_of = [](const rapidjson::Value& object, const char* name) {
     const auto* field = json::member(object, name);
     const auto text = field == nullptr ? std::string() : json::compact(*field);
     return is_one_of(text, {"null", "[]", "{}", "\"\""}) ? std::string() : text;
   };
-  std::string out;
   for (const auto* name : {"Roles", "Secret", "Claims", "Users", "Members"})
     if (text_of(old_object, name) != text_of(new_object, name))
-      out.append(out.empty() ? "" : ",").append(name);
-  return out;
+      into.fields.append(into.fields.empty() ? "" : ",").append(name);
 }
 
 /// Escapes make it at most four times as long.
@@ -133,13 +147,14 @@ bool is_account_kind(std::string_view kind) {
 void name_fields(std::vector<change>& changes, const msg::transaction& tx, const msg::object_view& before) {
   auto line = changes.begin(); // they are in the order of the mutations
   for (const auto& one : tx.mutations) {
-    if (!one.json || !is_account_kind(one.prefix))
+    if (!is_account_kind(one.prefix))
       continue;
     line = std::ranges::find(line, changes.end(), one.prefix + '/' + one.key, &change::object);
     if (line == changes.end())
       return;
     const auto stored = before.get(one.prefix, one.key);
-    line->fields = changed_fields(stored ? std::string_view(stored->json) : "{}", *one.json);
+    name_differences(stored ? std::string_view(stored->json) : "{}",
+                     one.json ? std::optional<std::string_view>(*one.json) : std::nullopt, *line);
   }
 }
 
@@ -175,6 +190,17 @@ entry entry_of_request(std::string_view method, std::string_view path, unsigned 
                     : failed ? outcome::not_done
                              : outcome::done,
           .status = status};
+}
+
+std::string member_of_command(std::string_view path, std::string_view own) {
+  for (const std::string_view start : {"system/consensus/node/", "system/consensus/transfer/"})
+    if (path.starts_with(start))
+      return "members/" + std::string(path.substr(start.size()));
+  const bool concerns_self =
+      path.starts_with("system/actors/") ||
+      is_one_of(path, {"system/drain", "system/restart", "system/active", "system/passive",
+                       "system/consensus/leave", "system/consensus/renumber"});
+  return concerns_self && !own.empty() ? "members/" + std::string(own) : "";
 }
 
 entry entry_of_event(std::string_view line) {
@@ -216,6 +242,9 @@ std::string line_of(const entry& from, const change& what) {
   add("request", from.request);
   add("fields", what.fields);
   add("object_name", msg::node_names_in(what.object));
+  add("roles", what.roles);
+  add("roles_revoked", what.roles_revoked);
+  add("via", from.via);
   return line.str();
 }
 

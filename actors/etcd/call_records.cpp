@@ -1,6 +1,8 @@
 #include "actors/etcd/call_records.hpp"
 
+#include "etcd/timeline.hpp"
 #include "etcd/validate.hpp"
+#include "util/log_names.hpp"
 
 #include <fmt/format.h>
 
@@ -130,7 +132,7 @@ std::vector<audit::change> audited_changes(const pb::Request& request,
   return out;
 }
 
-audit::entry audit_entry_of(const queued_call& call, bool committed) {
+audit::entry audit_entry_of(const queued_call& call, bool committed, const msg::routing_view& routing) {
   const auto [name, key] = summary_of(call.call.request());
   audit::entry out{call.user, call.client_address(), std::string(name), call.audited};
   if (committed)
@@ -138,6 +140,10 @@ audit::entry audit_entry_of(const queued_call& call, bool committed) {
   else
     out.changes.push_back({audit::category::writes, "write", key.empty() ? "" : "etcd/" + std::string(key)});
   out.index = call.result.index();
+  out.via = call.forwarded ? "" : msg::own_log_name();
+  for (const auto& member : routing.known)
+    if (call.forwarded && stable_id(member.consensus_id) == call.call.member_id())
+      out.via = member.name;
   return out;
 }
 

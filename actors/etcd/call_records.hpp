@@ -34,6 +34,7 @@ private:
 [[nodiscard]] std::vector<audit::change> audited_changes(const pb::Request& request,
                                                          const google::protobuf::Message& response);
 /// With its changes if it is `committed`. Otherwise with its first key and an unknown outcome.
-[[nodiscard]] audit::entry audit_entry_of(const queued_call& call, bool committed);
+[[nodiscard]] audit::entry audit_entry_of(const queued_call& call, bool committed,
+                                          const msg::routing_view& routing);
 
 } // namespace holdfast::etcd

@@ -110,7 +110,7 @@ call_ptr context::make_call(const rpc_ptr& client, encoding response) const {
 runtime::task context::submit(call_ptr call) {
   // The sequencer records what it commits. Only this member sees every way in which the call can fail.
   audit::pending_entry failure(audit::records_writes() && is_write(call->call.request())
-                                   ? audit_entry_of(*call, false)
+                                   ? audit_entry_of(*call, false, role.routing())
                                    : audit::entry());
   try {
     const primary_work run = [&call](primary_parts& on) {

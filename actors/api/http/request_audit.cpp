@@ -4,6 +4,7 @@
 #include "actors/api/http/router.hpp"
 #include "actors/audit/trail.hpp"
 #include "util/json_text.hpp"
+#include "util/log_names.hpp"
 
 namespace holdfast::api {
 
@@ -19,6 +20,9 @@ std::string_view audited_path(const net::http_head& head) {
 /// Leaves out the rest of the query, which may hold a token or a value.
 void add_origin(audit::entry& into, const net::http_head& head) {
   into.client = client_of(head);
+  into.via = head.peer_node.empty() || head.header("host").empty() ? msg::own_log_name()
+                                                                   : msg::node_names_in(head.peer_node);
+  into.via = into.via.empty() ? head.peer_node : into.via;
   into.request = head.method_name + ' ' + std::string(audited_path(head));
   char separator = '?';
   for (const auto* name : {"ttl", "force"})
@@ -49,7 +53,8 @@ request_audit::~request_audit() {
     return;
   if (who)
     line.principal = who->name();
-  line.changes.front().object = object;
+  line.changes.front().object =
+      object.empty() ? audit::member_of_command(audited_path(head), msg::own_log_name()) : object;
   add_origin(line, head);
   audit::record(line);
 }

@@ -1,4 +1,5 @@
 // Routes that form a cluster, or change its addresses and priorities.
+#include "actors/api/http/request_audit.hpp"
 #include "actors/api/system/cluster_requests.hpp"
 
 #include "util/limit_values.hpp"
@@ -40,6 +41,16 @@ awaitable<net::http_response> post_setup_call(request_context& ctx, system_servi
 template <class Call>
 awaitable<net::http_response> get_setup_call(request_context& ctx, system_services& with) {
   return ask_cluster(ctx, with, Call{});
+}
+
+awaitable<net::http_response> post_priorities(request_context& ctx, system_services& with) {
+  auto call = parse_strictly<msg::manage_priorities>(ctx, co_await ctx.json_body(setup_body_bytes));
+  call.principal = caller_of(ctx);
+  if (call.priority)
+    ctx.audited->object = "members/" + call.member;
+  else if (call.failback)
+    ctx.audited->object = *call.failback ? "failback/on" : "failback/off";
+  co_return co_await ask_cluster(ctx, with, std::move(call));
 }
 
 awaitable<net::http_response> post_init(request_context& ctx, system_services& with) {
@@ -124,7 +135,7 @@ void add_setup_routes(router& into, system_services& with) {
   add(http_method::post, "system/consensus/renumber", control, post_setup_call<msg::renumber_node>);
   add(http_method::get, "system/consensus/priorities", admit::right("system", "list"),
       get_setup_call<msg::manage_priorities>);
-  add(http_method::post, "system/consensus/priorities", control, post_setup_call<msg::manage_priorities>);
+  add(http_method::post, "system/consensus/priorities", control, post_priorities);
 }
 
 } // namespace holdfast::api

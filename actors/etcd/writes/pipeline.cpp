@@ -113,7 +113,7 @@ runtime::task pipeline::release(const batch& own, const std::vector<call_ptr>& c
   for (const auto& call : calls) {
     call->result.set_index(call->changed_keys ? own.index : 0);
     if (call->changed_keys && !call->audited.empty())
-      audit::record(audit_entry_of(*call, true));
+      audit::record(audit_entry_of(*call, true, shared_.role.routing()));
     if (!own.keys->deferred.empty() && call == calls.back()) {
       call->is_deleting = true;
       call->result.set_revision(own.keys->head.revision + 1);

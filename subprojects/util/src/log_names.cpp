@@ -44,6 +44,11 @@ void set_own_log_name(const std::string& name) {
   node_names().own = name;
 }
 
+std::string own_log_name() {
+  const std::lock_guard lock(node_names().guard);
+  return node_names().own;
+}
+
 void note_own_id(const std::string& id) {
   auto& table = node_names();
   const std::lock_guard lock(table.guard);

@@ -81,7 +81,7 @@ def test_accounts(place):
     equal(eve.request("POST", "/api/v3/roles", {"Name": "mine"})[0], 403)
     logged(node, "not-done", principal="eve", status="403", request="POST roles")
     api.call("PATCH", "users/eve", [{"op": "replace", "path": "/Roles", "value": ["superuser"]}])
-    logged(node, object="users/eve", fields="Roles")
+    logged(node, object="users/eve", fields="Roles", roles="superuser")
     equal([row.get("fields") for row in lines(node, request="PATCH users/eve")], [None, "Roles"])
     api.call("GET", "system/cert")
     logged(node, action="issue", request="GET system/cert")
@@ -92,7 +92,7 @@ def test_accounts(place):
     owner = json.loads((node.root / "owner-token.json").read_text())["Token"]
     node.client(authorization="Bearer " + owner).call("DELETE", "users/eve")
     equal(node.terminate(), 0)
-    logged(node, principal="node/owner", action="delete", object="users/eve")
+    logged(node, principal="node/owner", action="delete", object="users/eve", roles_revoked="superuser")
     logged(node, principal="node/system", action="create", object=f"users/{USER}")
     equal(len(lines(node, object="roles/once")), 1)
     equal(lines(node, category="writes") + lines(node, "listening"), [])
@@ -149,6 +149,21 @@ def test_cluster(place):
     equal(api.connection.getresponse().status, 504)
     wait_for(lambda: lines(passive, outcome="unknown", principal=USER, object="users/in-doubt")
              or lines(active, outcome="unknown", object="users/in-doubt"), 10, "the line")  # the latter if it stepped down first
+
+
+def test_names_the_members(place):
+    cluster = etcd_cluster(place, *QUIET, "--audit-writes")
+    active, passive, third = by_role(cluster)
+    entry, other = (node.client().call("GET", "system/consensus/health")["Name"] for node in (passive, third))
+    api = passive.client()
+    api.call("POST", "users", {"Name": "eve"})
+    logged(active, object="users/eve", via=entry)
+    Grpc.of(passive).put(b"key")
+    logged(active, object="etcd/key", via=entry)
+    api.call("POST", "system/consensus/priorities", {"Member": other, "Priority": 200})
+    logged(passive, request="POST system/consensus/priorities", object=f"members/{other}", via=entry)
+    api.call("POST", "system/consensus/priorities", {"Failback": False})
+    logged(passive, request="POST system/consensus/priorities", object="failback/off")
 
 
 def test_interrupted_write(place):

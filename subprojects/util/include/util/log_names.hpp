@@ -11,6 +11,7 @@ namespace holdfast::msg {
 /// Logs `node_named` for a new ID, which identifies the node in earlier lines. Ignores empty arguments.
 void note_node_name(const std::string& id, const std::string& name);
 void set_own_log_name(const std::string& name);
+[[nodiscard]] std::string own_log_name();
 /// For an ID of this node, which is known before any record has been read.
 void note_own_id(const std::string& id);
 
