@@ -583,6 +583,7 @@ def test_removes_a_member_and_changes_the_password(cluster, browser):
     active = cluster.active()
     browser.sees("2 of 3 up")
     browser.sees(f"active: server-{active.k}")
+    browser.sees("Remove…", "main")  # once no other member hears it
     browser.use("Remove: server-1")
     browser.use("Reason", "burnt", Keys.TAB, "server-2")
     browser.sees("Type server-1 to continue", "dialog")

@@ -3,7 +3,8 @@
 import {call} from './api.js';
 import {chart} from './chart.js';
 import {h, redraw} from './dom.js';
-import {activeMember, answers, awayMs, findings, isUp, journal, lagOf, memberOf, model, nameOf, now, reportedActive, reportedRole, spare} from './model.js';
+import {heardBy, isOutOfReach, linkBetween, linkState} from './links.js';
+import {activeMember, allEntries, answers, awayMs, findings, findingsWhere, isUp, journal, lagOf, memberOf, model, nameOf, now, reportedActive, reportedRole, spare} from './model.js';
 import {badge, empty, facts, findingList, journalTable, link, memberLink, roleBadge, section, table} from './parts.js';
 import {taskButton} from './task_dialog.js';
 import * as tasks from './tasks.js';
@@ -31,6 +32,11 @@ function disk(node) {
   return h('span.gauge', {title: `${bytes(node.DiskFree)} free`}, h('progress', {max: 100, value: Math.round(used), 'aria-hidden': 'true'}), percent(used));
 }
 
+const hasBadLink = () => findings().some(one => one.Rule.startsWith('link-'));
+
+// A running member can be retired on its own page, but not while its findings could be mistaken for its failure.
+const offersRemoval = (member, ownPage) => (isUp(member) || heardBy(member) ? ownPage && (answers(member) || !!reportedRole(member)) && !hasBadLink() : true);
+
 function memberTasks(member, all) {
   const button = (text, task) => taskButton(text, () => task(member), member.name);
   const [others, there, active] = [model.members.length > 1, answers(member), member === activeMember()];
@@ -38,13 +44,13 @@ function memberTasks(member, all) {
     others && active && button('Switch over', tasks.handOver),
     others && there && (all || !active) && (member.node.Draining ? button('End drain', tasks.endDrain) : !member.observer && button('Drain', tasks.drain)),
     there && button('Restart', tasks.restart),
-    others && !active && (all || !isUp(member)) && button('Remove', tasks.remove),
+    others && !active && offersRemoval(member, all) && button('Remove', tasks.remove),
     others && active && all && member.url?.replace(/\/$/, '') === location.origin && button('Leave', tasks.leave),
     !others && all && !!model.hello.Cluster && button('Dissolve', tasks.dissolve));
 }
 
 function findingBadge(member) {
-  const worst = findings().find(one => one.Member === member.id && one.Severity !== 'note');
+  const worst = findingsWhere(one => one.Member === member.id && one.Severity !== 'note')[0];
   return worst && badge(worst.Severity, worst.Rule);
 }
 
@@ -55,7 +61,7 @@ const memberTable = more => table('Members', [
   {title: 'Role', cell: member => [roleBadge(member), ' ', !member.away && findingBadge(member)]},
   {title: 'Address', cell: apiAddress},
   ...more,
-  {title: 'Up', number: true, cell: member => (reportedRole(member) ? NONE : member.away ? `unreachable for ${span(awayMs(member))}` : span(member.node?.Uptime * 1000))},
+  {title: 'Up', number: true, cell: member => (reportedRole(member) ? NONE : isOutOfReach(member) ? `heard by ${heardBy(member).name}` : member.away ? `unreachable for ${span(awayMs(member))}` : span(member.node?.Uptime * 1000))},
   ...model.hello.MayControl ? [{title: 'Tasks', tasks: true, cell: member => memberTasks(member, false)}] : [],
 ], model.members);
 
@@ -71,7 +77,8 @@ function tiles() {
     tile('Reachable members', `${model.members.filter(isUp).length} of ${model.members.length}`,
       alone ? (model.hello?.LifeCycle === 'removed' ? 'removed from its cluster' : 'standalone') : left < 0 ? 'no quorum' : left ? `failure tolerance ${left}` : 'one more failure stops writes',
       !alone && (left < 0 ? 'error' : !left && 'warning')),
-    !active && reportedActive() ? tile('Active member', reportedActive().name, 'its older release reports no details') : tile('Active member', active?.name ?? 'none',
+    !active && reportedActive() ? tile('Active member', reportedActive().name,
+      reportedRole(reportedActive()) ? 'its older release reports no details' : `unreachable from ${model.hello.Name}`) : tile('Active member', active?.name ?? 'none',
       !active ? 'writes unavailable' : active.node.ActiveSinceMs > 0 ? `for ${span(now() - active.node.ActiveSinceMs)}` : `in term ${active.node.Term}`, !active && 'error'),
     tile('Writes per second', count(active?.node.Writes), `and ${count(present.reduce((sum, one) => sum + (one.node.Reads ?? 0), 0))} reads`),
     tile('Write latency, p99', latency(slowest), slowest ? `sync ${latency(active?.node.SyncP99Us)}` : 'no recent writes'));
@@ -87,15 +94,28 @@ export const overview = {
       {title: 'Sync p99', number: true, cell: ofNode(node => latency(node.SyncP99Us))},
       {title: 'Disk', number: true, cell: ofNode(disk)},
     ])),
+    hasBadLink() && linkMatrix(),
     h('div.charts', chart(CHARTS.writes), chart(CHARTS.p99)),
     section('Recent events', link('Full journal', 'journal'), journalTable(journal().slice(0, 6))),
   ],
 };
 
+const LINK_TONES = {up: 'good', lossy: 'warning', 'one-way': 'warning', unknown: ''};
+
 function linkCell(from, to) {
-  const seen = answers(from) && from.links.get(to.id);
-  if (!seen) return NONE;
-  return seen.Up ? badge('good', 'up') : [badge('error', 'down'), h('span.quiet', ` ${seen.Trouble ?? ''}`)];
+  if (from === to) return NONE;
+  const seen = linkBetween(from, to);
+  const state = linkState(seen);
+  const figures = seen?.RoundTripUs > 0 && `${micros(seen.RoundTripUs)}, ${percent(seen.LossPercent)} loss`;
+  return [badge(LINK_TONES[state] ?? 'error', state === 'unknown' && seen ? 'up, loss unknown' : state), h('span.quiet', ` ${figures || seen?.Trouble || ''}`)];
+}
+
+function linkMatrix(...more) {
+  return section('Links between members', null, table('Links', [
+    {title: 'Seen by', cell: one => one.name},
+    ...more,
+    ...model.members.map(to => ({title: `To ${to.name}`, cell: from => linkCell(from, to)})),
+  ], model.members));
 }
 
 const clockOffset = node => (node.ClockErrorUs >= 0 && node.Role !== 'leader' ? micros(node.ClockOffsetUs) : NONE);
@@ -114,7 +134,7 @@ const priorityOf = (state, member) => (member.observer ? NONE : rowOf(state.prio
 function oneMember(state, member) {
   const node = answers(member) ? member.node : null;
   return [
-    findingList(findings().filter(one => one.Member === member.id)),
+    findingList(findingsWhere(one => one.Member === member.id)),
     section([member.name, ' ', roleBadge(member)], memberTasks(member, true), facts([
       ['ConsensusID', h('code', member.id)],
       member.url && ['API', member.url],
@@ -128,7 +148,7 @@ function oneMember(state, member) {
         ['Clock offset from the leader', clockOffset(node)], node.Illness && ['Ineligible for the active role', node.Illness],
       ] : []])),
     h('div.charts', ['p99', 'sync', 'loop', 'cpu', 'memory', 'reads'].map(name => chart({...CHARTS[name], members: [member]}))),
-    section('Member journal', null, journalTable(journal().filter(one => one.Node === member.id).slice(0, 20))),
+    section('Member journal', null, journalTable(allEntries().filter(one => one.Node === member.id).slice(0, 20))),
   ];
 }
 
@@ -150,11 +170,7 @@ export const members = {
         {title: 'Memory', number: true, cell: ofNode(node => bytes(node.Rss))},
         {title: 'Clock', number: true, cell: ofNode(clockOffset)},
       ]), !!state.priorities && empty(`A higher priority is preferred at a failover. Failback is ${state.priorities.Failback ? 'on' : 'off'}.`)),
-      model.members.length > 1 && section('Links between members', null, table('Links', [
-        {title: 'Seen by', cell: one => one.name},
-        {title: 'Consensus address', cell: one => rowOf(state.peers, one)?.ConsensusAddr || NONE},
-        ...model.members.map(to => ({title: `To ${to.name}`, cell: from => linkCell(from, to)})),
-      ], model.members)),
+      model.members.length > 1 && linkMatrix({title: 'Consensus address', cell: one => rowOf(state.peers, one)?.ConsensusAddr || NONE}),
       h('div.charts', ['cpu', 'memory', 'sync', 'loop'].map(name => chart(CHARTS[name]))),
     ];
   },
@@ -176,7 +192,7 @@ export const address = {
     const carried = vip.Mode !== 'load-balanced';
     const ofVip = cell => member => (answers(member) && !member.observer && member.vip?.Guard ? cell(member.vip) : NONE);
     return [
-      findingList(findings().filter(one => one.Rule.startsWith('address'))),
+      findingList(findingsWhere(one => one.Rule.startsWith('address'))),
       section('Virtual IP', taskButton('Change', () => tasks.changeAddress(vip.VirtAddr), 'the address'), facts([
         ['Address', h('code', vip.Addresses?.map(one => one.Address).join(', ') || vip.VirtAddr)], ['Mode', MODES[vip.Mode] ?? vip.Mode],
         carried && ['Holder', vip.Holder ? nameOf(vip.Holder) : 'none'], carried && ['Epoch', vip.Epoch]])),

@@ -1,10 +1,14 @@
 // What the page knows of the cluster: the lines of the console's stream (docs/console.schema.json), put together. Kinds and
 // keys that it does not know are skipped.
+import {distinctEvents} from './events.js';
+import {heardBy, isOutOfReach} from './links.js';
 
 const HISTORY_MS = 30 * 60 * 1000;
 const MOST_LINES = 2000; // of the journal, and of the log
 const SERIES = ['Writes', 'Reads', 'P50Us', 'P99Us', 'SyncP99Us', 'LoopLateUs', 'CpuPercent', 'Rss', 'DiskFree', 'Behind', 'Active'];
 const RANK = {error: 0, warning: 1, note: 2};
+const CAUSES = ['slow-disk', 'link-lossy', 'link-down', 'member-stalled']; // first among those of one severity
+const REMOVAL_ADVICE = '; if the member is permanently lost';
 
 export const model = {};
 
@@ -23,15 +27,20 @@ export const activeMember = () => model.members.filter(one => answers(one) && on
 export const hasActive = () => model.members.some(one => answers(one) && (one.node.Active || one.node.ActiveID)) || !!reportedActive();
 // 'active' or 'passive' for a node of a pair that is up, but whose older release provides no samples.
 export const reportedRole = member => member.away?.ReportedRole;
-export const isUp = member => answers(member) || !!reportedRole(member);
-export const reportedActive = () => model.members.find(one => reportedRole(one) === 'active');
+export const isUp = member => answers(member) || !!reportedRole(member) || isOutOfReach(member);
+
+// The active member, if only others can say so.
+export function reportedActive() {
+  const witness = model.members.filter(one => answers(one) && one.node.ActiveID).sort((a, b) => b.node.Term - a.node.Term)[0];
+  return model.members.find(one => reportedRole(one) === 'active' || (!activeMember() && one.id === witness?.node.ActiveID && isOutOfReach(one)));
+}
 export const votes = member => !['learner', 'removed'].includes(member.node?.Role);
 
 // How many more voters may fail before writes stop; negative: they have stopped.
 export function spare() {
-  const voters = activeMember()?.node.Voters || (reportedActive() && 1) || model.members.filter(votes).length;
-  const present = model.members.filter(one => answers(one) && votes(one) && one.node.Role !== 'recovering').length;
-  const measured = activeMember()?.node.FailureTolerance ?? voters; // only the active member knows who makes progress
+  const voters = activeMember()?.node.Voters || (model.members.some(one => reportedRole(one) === 'active') && 1) || model.members.filter(votes).length;
+  const present = model.members.filter(one => (answers(one) || isOutOfReach(one)) && votes(one) && one.node?.Role !== 'recovering').length;
+  const measured = activeMember() ? activeMember().node.FailureTolerance ?? voters : 0; // only the active member knows who makes progress
   return Math.min(Math.min(present, voters) - (Math.floor(voters / 2) + 1), Math.max(measured, 0));
 }
 
@@ -49,19 +58,43 @@ export function awayMs(member) {
 
 // A member that is cut off from a working cluster reports that there is no quorum and that the others are unreachable.
 function credibleFindings(member) {
-  const isolated = activeMember() && member !== activeMember() && member.findings.has('no-quorum ');
-  const superseded = one => one.Rule === 'duties-lost' && model.members.some(other => other.id === one.Member && answers(other));
+  const active = activeMember() ?? reportedActive();
+  const isolated = active && member !== active && member.findings.has('no-quorum ');
+  const superseded = one => (one.Rule === 'no-active' && active) ||
+    (one.Rule === 'duties-lost' && model.members.some(other => other.id === one.Member && answers(other)));
   return [...member.findings].filter(([, one]) => !superseded(one) && (!isolated || !['no-quorum', 'member-away'].includes(one.Rule)));
 }
 
-// Those that stand, the worst first; what several members tell is one.
-export function findings() {
-  const all = new Map(model.members.filter(one => !one.away).flatMap(credibleFindings));
-  return [...all.values()].sort((a, b) => (RANK[a.Severity] ?? 2) - (RANK[b.Severity] ?? 2) || a.Since - b.Since);
+const rankOf = finding => RANK[finding.Severity] ?? 2;
+
+// Releases before 0.6.0 judge by their own links alone, and suggest removing a member that runs.
+function checkAbsences(all) {
+  for (const [key, one] of all) {
+    const subject = one.Rule === 'member-away' && memberOf(one.Member);
+    if (!subject || (!answers(subject) && !heardBy(subject))) continue;
+    if (heardBy(subject) && [...all.values()].some(other => other.Rule === 'link-down')) all.delete(key);
+    else all.set(key, {...one, Remedy: one.Remedy.split(REMOVAL_ADVICE)[0]});
+  }
 }
 
-// The newest first.
-export const journal = () => [...model.journal.values()].sort((a, b) => b.AtMs - a.AtMs || b.Entry - a.Entry);
+// The causes that stand, the worst first, each with its `consequences`; what several members tell is one.
+export function findings() {
+  const reports = model.members.filter(one => !one.away).flatMap(credibleFindings);
+  const all = new Map(reports.sort(([, a], [, b]) => !!a.Cause - !!b.Cause || rankOf(b) - rankOf(a) || b.Since - a.Since));
+  checkAbsences(all);
+  const causeOf = one => [all.get(`${one.Cause} ${one.CauseMember}`)].find(cause => cause && !cause.Cause);
+  return [...all.values()].filter(one => !causeOf(one))
+    .sort((a, b) => rankOf(a) - rankOf(b) || CAUSES.includes(b.Rule) - CAUSES.includes(a.Rule) || a.Since - b.Since)
+    .map(cause => ({...cause, consequences: [...all.values()].filter(one => causeOf(one) === cause)}));
+}
+
+// The causes that `test` selects, themselves or by one of their consequences.
+export const findingsWhere = test => findings().filter(one => [one, ...one.consequences].some(test));
+
+// The entries of all members, the newest first.
+export const allEntries = () => [...model.journal.values()].sort((a, b) => b.AtMs - a.AtMs || b.Entry - a.Entry);
+// The same with each event once.
+export const journal = () => distinctEvents(allEntries());
 
 function takeHello(line) {
   model.hello = line;
@@ -126,7 +159,7 @@ export function take(line) {
   if (line.Kind === 'hello') return takeHello(line);
   if (line.Kind === 'journal') {
     model.journal.set(`${line.Node} ${line.Entry}`, line);
-    if (model.journal.size > MOST_LINES * 1.25) model.journal = new Map(journal().slice(0, MOST_LINES).map(one => [`${one.Node} ${one.Entry}`, one]));
+    if (model.journal.size > MOST_LINES * 1.25) model.journal = new Map(allEntries().slice(0, MOST_LINES).map(one => [`${one.Node} ${one.Entry}`, one]));
     return;
   }
   const member = model.members.find(one => one.id === line.Node);

@@ -1,7 +1,8 @@
 // What the views are made of.
 import {request} from './api.js';
 import {h, redraw} from './dom.js';
-import {answers, hasActive, model, nameOf, now, reportedRole} from './model.js';
+import {isOutOfReach} from './links.js';
+import {answers, hasActive, model, nameOf, now, reportedActive, reportedRole} from './model.js';
 import {clock, count, span} from './words.js';
 
 const SIGNS = {good: '✓', warning: '!', error: '✕', note: 'i'};
@@ -69,6 +70,7 @@ export function pager(list, offset, size, turnTo) {
 
 export function roleBadge(member) {
   if (reportedRole(member)) return badge(reportedRole(member) === 'active' ? 'accent' : '', reportedRole(member));
+  if (isOutOfReach(member)) return badge('warning', `${member === reportedActive() ? 'active' : 'up'}, unreachable from here`);
   if (member.away) return badge('error', 'unreachable');
   if (!answers(member)) return badge('', 'asked');
   if (member.node.Active) return badge('accent', 'active');
@@ -76,10 +78,17 @@ export function roleBadge(member) {
   return badge(member.node.Draining ? 'note' : '', member.observer ? 'observer' : member.node.Draining ? 'draining' : 'passive');
 }
 
+function findingText(one) {
+  const subject = one.Member ? one.MemberName || nameOf(one.Member) : 'Cluster';
+  const named = one.What.startsWith(`${subject} `);
+  return [h('b', subject, named ? '' : ': '), sentence(named ? one.What.slice(subject.length) : one.What)];
+}
+
 export const findingList = all => h('ul.findings', all.map(one => h('li.notice', {class: one.Severity},
   badge(one.Severity, one.Severity),
   h('div',
-    h('p', h('b', one.Member ? one.MemberName || nameOf(one.Member) : 'Cluster', ': '), sentence(one.What)),
+    h('p', findingText(one)),
+    (one.consequences ?? []).map(result => h('p.quiet', 'As a result, ', findingText(result), ` (${result.Rule})`)),
     !!one.Remedy && h('p', h('b', 'Remedy: '), sentence(one.Remedy)),
     h('p.quiet', `${one.Rule}, for ${span(now() - one.Since)}`)))));
 
