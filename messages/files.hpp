@@ -248,6 +248,7 @@ using receive_atom = caf::atom_constant<caf::atom("receive")>;
 using upload_atom = caf::atom_constant<caf::atom("upload")>;
 using abandon_atom = caf::atom_constant<caf::atom("abandon")>;
 using open_atom = caf::atom_constant<caf::atom("open")>;
+using window_atom = caf::atom_constant<caf::atom("window")>;
 using drawn_atom = caf::atom_constant<caf::atom("drawn")>;
 using unpack_atom = caf::atom_constant<caf::atom("unpack")>;
 
@@ -268,6 +269,8 @@ using files_actor = caf::typed_actor<
     caf::replies_to<abandon_atom, std::string>::with<file_refusal>,
     /// Content, from here or through from a holder. With `here` only from this disk: not_found when it is not whole here.
     caf::replies_to<open_atom, blob, bool /*here*/>::with<source_result>,
+    /// How many of so many bytes of content may be sent to a member (raft id). It waits until that is at least one.
+    caf::replies_to<window_atom, std::string, std::uint64_t>::with<std::uint64_t>,
     caf::replies_to<unpack_atom, unpack_wish_ptr>::with<unpacked_ptr>,
     /// True once the tree shows what the log holds up to this index; false after 1 s.
     caf::replies_to<drawn_atom, std::uint64_t>::with<bool>,

@@ -57,6 +57,11 @@ awaitable<msg::source_result> actor_file_client::open(msg::blob what, bool here)
   co_return value_or_refusal(co_await ask_.ask(files_, file_copy_limit, msg::open_atom::value, what, here));
 }
 
+awaitable<std::uint64_t> actor_file_client::may_send(std::string member, std::uint64_t wanted) {
+  const auto answer = co_await ask_.ask(files_, file_answer_limit, msg::window_atom::value, member, wanted);
+  co_return answer ? *answer.value : wanted;
+}
+
 awaitable<msg::unpacked_ptr> actor_file_client::unpack(msg::unpack_wish wish) {
   const msg::unpack_wish_ptr sent = std::make_shared<const msg::unpack_wish>(std::move(wish));
   auto answer = co_await ask_.ask(files_, file_unpack_limit, msg::unpack_atom::value, sent);

@@ -16,6 +16,7 @@ public:
   boost::asio::awaitable<msg::source_result> open_upload(std::string id) override;
   boost::asio::awaitable<msg::file_refusal> abandon(std::string id) override;
   boost::asio::awaitable<msg::source_result> open(msg::blob what, bool here) override;
+  boost::asio::awaitable<std::uint64_t> may_send(std::string member, std::uint64_t wanted) override;
   boost::asio::awaitable<msg::unpacked_ptr> unpack(msg::unpack_wish wish) override;
   boost::asio::awaitable<bool> drawn(std::uint64_t index) override;
   boost::asio::awaitable<msg::files_status_ptr> status() override;

@@ -22,6 +22,7 @@ public:
   virtual boost::asio::awaitable<msg::source_result> open_upload(std::string id) = 0;
   virtual boost::asio::awaitable<msg::file_refusal> abandon(std::string id) = 0;
   virtual boost::asio::awaitable<msg::source_result> open(msg::blob what, bool here) = 0;
+  virtual boost::asio::awaitable<std::uint64_t> may_send(std::string /*member*/, std::uint64_t wanted) { co_return wanted; }
   virtual boost::asio::awaitable<msg::unpacked_ptr> unpack(msg::unpack_wish wish) = 0;
   virtual boost::asio::awaitable<bool> drawn(std::uint64_t index) = 0;
   /// Null: the room does not answer.

@@ -4,7 +4,7 @@ transfer_sources = files('blobs/blob_area.cpp', 'blobs/blob_care.cpp', 'blobs/bl
   'root/mount_record.cpp', 'root/pending_calls.cpp', 'root/readable_copies.cpp', 'root/root_monitor.cpp', 'root/root_opening.cpp',
   'root/root_probe.cpp', 'root/root_rules.cpp', 'links/blob_source.cpp', 'links/files_frame.cpp', 'links/followed_upload.cpp',
   'links/link_pace.cpp', 'links/pull_plan.cpp', 'links/pulled_blob.cpp', 'links/puller.cpp',
-  'links/read_through.cpp', 'links/transfer_links.cpp', 'links/upload_book.cpp', 'links/upload_chain.cpp',
+  'links/read_through.cpp', 'links/send_window.cpp', 'links/transfer_links.cpp', 'links/upload_book.cpp', 'links/upload_chain.cpp',
   'links/upload_landing.cpp', 'member_events.cpp', 'transfer.cpp', 'transfer_actor.cpp', 'transfer_look.cpp',
   'transfer_names.cpp', 'transfer_part.cpp', 'tree/adoption.cpp', 'tree/aside_folder.cpp', 'tree/edited_files.cpp',
   'tree/plugin_folder.cpp', 'tree/strangers.cpp', 'tree/tree_copies.cpp', 'tree/tree_drawer.cpp', 'tree/tree_keeper.cpp',

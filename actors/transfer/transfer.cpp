@@ -225,6 +225,12 @@ awaitable<msg::source_result> transfer::open_upload(std::string upload) {
   co_return co_await parts_->uploads.open(std::move(upload));
 }
 
+awaitable<std::uint64_t> transfer::may_send(std::string member, std::uint64_t wanted) {
+  if (!uses_disk())
+    co_return wanted;
+  co_return co_await parts_->pull.pace().may_send(std::move(member), wanted);
+}
+
 awaitable<msg::file_refusal> transfer::abandon(std::string upload) {
   if (!uses_disk())
     co_return not_ready();

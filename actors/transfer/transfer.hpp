@@ -58,6 +58,7 @@ public:
   boost::asio::awaitable<msg::landing_result> receive(msg::upload_wish_ptr wish);
   boost::asio::awaitable<msg::upload_state> state_of(std::string upload);
   boost::asio::awaitable<msg::source_result> open_upload(std::string upload);
+  boost::asio::awaitable<std::uint64_t> may_send(std::string member, std::uint64_t wanted);
   boost::asio::awaitable<msg::file_refusal> abandon(std::string upload);
   boost::asio::awaitable<msg::source_result> open(msg::blob what, bool here);
   boost::asio::awaitable<msg::file_refusal> fetch(msg::blob what);

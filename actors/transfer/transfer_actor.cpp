@@ -37,6 +37,9 @@ transfer_impl::behavior_type transfer_impl::make_behavior() {
       [this](open_atom, const std::string& id) { return respond(work_, work_->open_upload(id)); },
       [this](abandon_atom, const std::string& id) { return respond(current(), current()->abandon(id)); },
       [this](open_atom, const blob& what, bool here) { return respond(work_, work_->open(what, here)); },
+      [this](window_atom, const std::string& member, std::uint64_t wanted) {
+        return respond(current(), current()->may_send(member, wanted));
+      },
       [this](unpack_atom, const unpack_wish_ptr& wish) { return respond(current(), current()->unpack(wish)); },
       [this](drawn_atom, std::uint64_t index) { return respond(current(), current()->drawn(index)); },
       [this](handled_atom, std::uint64_t applied) { return respond(current(), current()->handled(applied)); },

@@ -77,15 +77,25 @@ awaitable<void> send_content(request_context& ctx, msg::source_result found, sti
   if (found.size)
     length = *found.size - from;
   std::function<awaitable<std::string>()> next =
-      [source = found.from, at = from, allowed = std::move(allowed)]() mutable -> awaitable<std::string> {
-    const bool still = co_await allowed();
-    if (!still)
-      throw std::runtime_error("the client is no longer authorized");
-    auto piece = co_await read_piece(*source, at, member_piece);
-    if (piece.why)
-      throw std::runtime_error(piece.why.text); // breaks the transfer off
-    at += piece.bytes.size();
-    co_return std::move(piece.bytes);
+      [&ctx, source = found.from, at = from, allowed = std::move(allowed), piece = std::string(),
+       sent = std::size_t{0}]() mutable -> awaitable<std::string> {
+    if (sent == piece.size()) {
+      const bool still = co_await allowed();
+      if (!still)
+        throw std::runtime_error("the client is no longer authorized");
+      auto read = co_await read_piece(*source, at, member_piece);
+      if (read.why)
+        throw std::runtime_error(read.why.text); // breaks the transfer off
+      piece = std::move(read.bytes);
+      at += piece.size();
+      sent = 0;
+    }
+    auto bytes = piece.size() - sent;
+    if (bytes > 0 && !ctx.head().peer_node.empty())
+      bytes = co_await ctx.first_loop().files.may_send(ctx.head().peer_node, bytes);
+    if (bytes == piece.size())
+      co_return std::exchange(piece, {});
+    co_return piece.substr(std::exchange(sent, sent + bytes), bytes);
   };
   co_await ctx.exchange->respond_stream(std::move(head), length, std::move(next));
 }

@@ -19,6 +19,8 @@ constexpr auto calm_interval = std::chrono::seconds(1);
 constexpr auto way_in_use = std::chrono::seconds(2);
 constexpr auto busy_probe_interval = std::chrono::milliseconds(50);
 constexpr auto long_link = std::chrono::milliseconds(10);
+constexpr auto link_drains_within = std::chrono::milliseconds(500);
+constexpr auto measure_again_after = std::chrono::seconds(30);
 constexpr std::size_t most_copies_at_once = 16; ///< as many connections as the client keeps
 
 std::uint64_t stamp_of(steady::time_point at) {
@@ -59,11 +61,36 @@ std::size_t link_pace::copies_at_once() const {
   return out;
 }
 
+awaitable<std::uint64_t> link_pace::may_send(std::string member, std::uint64_t wanted) {
+  for (;;) {
+    const auto& members = facts_.setup->members;
+    const auto receiver = std::ranges::find(members, member, &msg::file_member::raft_id);
+    if (facts_.closed || receiver == members.end() || !receiver->linked)
+      co_return wanted; // no echo would come
+    auto& window = ways_[member].sending;
+    const instant now = std::chrono::floor<std::chrono::microseconds>(steady::now());
+    const bool idle = now - sent_ >= link_drains_within;
+    if (!idle && window.late_for() > measure_again_after) {
+      paused_until_ = sent_ + link_drains_within;
+      for (auto& [name, one] : ways_)
+        one.sending = {};
+    }
+    if (const auto bytes = now < paused_until_ ? 0 : window.grant(wanted, idle, now); bytes > 0) {
+      sent_ = now;
+      links_.send(frames::probe{stamp_of(now)}, member);
+      co_return bytes;
+    }
+    co_await confirmations_.changed(confirmations_.version(), now + send_window::tolerated_queue);
+  }
+}
+
 void link_pace::take(const std::string& member, const frames::echo& answer) {
   const auto now = steady::now();
   if (answer.stamp_us > stamp_of(now))
     return;
   auto& way = ways_[member];
+  if (way.sending.confirm(instant(std::chrono::microseconds(answer.stamp_us)), now))
+    return confirmations_.set(true);
   way.window.probed(std::chrono::microseconds(stamp_of(now) - answer.stamp_us), now - way.used > way_in_use,
                     window_time(now));
   facts_.round_trips[member] = way.window.round_trip();

@@ -34,6 +34,7 @@ public:
   void look();
   /// `held`, `whole` and `echo` of a member.
   void take(const std::string& member, const files_frame& frame);
+  [[nodiscard]] link_pace& pace() { return pace_; }
   /// Copies an upload that another member receives, while it arrives: from that one, or from one that copies it too.
   void follow(const std::string& member, const frames::offer& offer);
   [[nodiscard]] bool is_following(const std::string& upload) const { return follows_.contains(upload); }
