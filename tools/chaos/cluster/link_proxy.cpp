@@ -42,6 +42,7 @@ struct stream {
     clock::time_point due;
     std::string bytes;
     bool under_loss = false; ///< its retransmission can be minutes away, and must not outlast the fault
+    clock::time_point leaves{}; ///< a capped member; zero: it has no place in that member's queue yet
   };
   std::deque<piece> waiting;
   std::size_t bytes = 0;
@@ -188,6 +189,9 @@ asio::awaitable<void> link_proxy::state::read_side(std::shared_ptr<connection> l
       // Pieces stay in order, so nothing overtakes a piece that was held up.
       way.waiting.push_back({at, piece, losing.contains(up ? link->to : link->from)});
       way.bytes += got;
+      // Like TCP's window, this lets small messages queue together instead of one after another.
+      if (way.bytes <= piece_bytes / 4)
+        way.waiting.back().leaves = paced(up ? link->from : link->to, got);
     }
     way.ended = way.ended || ec;
     way.changed.cancel();
@@ -215,10 +219,11 @@ asio::awaitable<void> link_proxy::state::write_side(std::shared_ptr<connection> 
       continue;
     }
     const auto piece = std::move(way.waiting.front().bytes);
+    const auto leaves = way.waiting.front().leaves;
     way.waiting.pop_front();
     way.bytes -= piece.size();
     way.changed.cancel();
-    if (const auto at = paced(sender, piece.size()); at > clock::now())
+    if (const auto at = leaves != clock::time_point{} ? leaves : paced(sender, piece.size()); at > clock::now())
       co_await sleep_for(at - clock::now());
     co_await asio::async_write(to, asio::buffer(piece), redirect_error(use_awaitable, ec));
   }
