@@ -6,6 +6,7 @@
 
 #include <raft/codec.hpp>
 
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -35,7 +36,10 @@ public:
       const auto sender = raft::peek_sender(frame.body);
       if (!sender || to_string(*sender) != link.peer_id())
         return link.close("a frame that names another sender");
-      caf::anon_send(consensus_, msg::frame_atom::value, std::make_shared<const std::string>(frame.body));
+      auto bytes = std::make_shared<const std::string>(frame.body);
+      if (raft::is_heartbeat(frame.body))
+        heartbeats_[link.peer_id()] = {bytes, std::chrono::steady_clock::now()};
+      caf::anon_send(consensus_, msg::frame_atom::value, std::move(bytes));
     } else if (frame.type == frame_chunk && link.purpose() == net::link_purpose::bulk) {
       auto chunk = decode_chunk(frame.body, limits_);
       if (!chunk)
@@ -75,7 +79,19 @@ public:
     } // else: a newer program sent it, and must do without an answer
   }
 
+  /// On a narrow link, heartbeats wait behind an entry that takes longer than the election timeout. Its bytes show that the leader
+  /// runs, so the last heartbeat is delivered again. Raft tolerates duplicates, and the response to an old round extends no lease.
+  void on_partial_frame(net::peer_link& link) override {
+    const auto last = heartbeats_.find(link.peer_id());
+    const auto now = std::chrono::steady_clock::now();
+    if (link.purpose() != net::link_purpose::raft || last == heartbeats_.end() || now - last->second.at < limits_.heartbeat_interval)
+      return;
+    last->second.at = now;
+    caf::anon_send(consensus_, msg::frame_atom::value, last->second.frame);
+  }
+
   void on_link_down(net::peer_link& link, std::string_view reason) override {
+    heartbeats_.erase(link.peer_id());
     tell({.what = link_event::kind::down,
           .peer = link.peer_id(),
           .purpose = link.purpose(),
@@ -109,6 +125,11 @@ public:
   }
 
 private:
+  struct delivered_heartbeat {
+    msg::frame_ptr frame;
+    std::chrono::steady_clock::time_point at;
+  };
+
   void tell(link_event event) {
     caf::anon_send(owner_, event_atom::value, std::make_shared<const link_event>(std::move(event)));
   }
@@ -119,6 +140,7 @@ private:
   msg::files_actor files_;
   msg::supervisor_channel supervisor_;
   raft::limits limits_;
+  std::map<std::string, delivered_heartbeat> heartbeats_; ///< by raft ID
 };
 
 } // namespace holdfast::peer

@@ -77,9 +77,20 @@ private:
     if (!link)
       return;
     send_raft_on(*link, frame);
+    if (frame.size() >= large_frame_bytes)
+      large_frame_at_ = std::chrono::steady_clock::now();
     const auto& other = links_->raft.accepted;
-    if (other && other != link && raft::is_heartbeat(frame) && link->congested())
+    if (other && other != link && raft::is_heartbeat(frame) && (link->congested() || follows_large_frame()))
       send_raft_on(*other, frame);
+  }
+  /// On a narrow link, far less than a congested connection delays a heartbeat, and the kernel does not see the buffers of a
+  /// tunnel or proxy. The interval keeps the copies cheap where read rounds are frequent.
+  bool follows_large_frame() {
+    const auto now = std::chrono::steady_clock::now();
+    if (now - large_frame_at_ > std::chrono::seconds(3) || now - copied_at_ < std::chrono::milliseconds(15))
+      return false;
+    copied_at_ = now;
+    return true;
   }
   static void send_raft_on(net::peer_link& link, const std::string& frame) {
     // The member may have been restarted with an older program since this was written.
@@ -87,7 +98,11 @@ private:
       link.send(frame_raft, 0, frame);
   }
 
+  static constexpr std::size_t large_frame_bytes = 4096;
+
   member_links_ptr links_;
+  std::chrono::steady_clock::time_point large_frame_at_;
+  std::chrono::steady_clock::time_point copied_at_;
   std::weak_ptr<net::peer_link> chunk_link_;
 };
 

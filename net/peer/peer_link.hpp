@@ -132,6 +132,8 @@ public:
   virtual ~peer_observer() = default;
   virtual void on_link_up(const peer_link_ptr& link) = 0;
   virtual void on_frame(peer_link& link, const peer_frame& frame) = 0;
+  /// Bytes of a frame have arrived, but not all of them.
+  virtual void on_partial_frame(peer_link&) {}
   virtual void on_link_down(peer_link& link, std::string_view reason) = 0;
   /// Every failed dial, at once and unlimited in rate (the log is limited, events are not). `refused` is the
   /// hint of architecture §3 that the peer's process is gone.

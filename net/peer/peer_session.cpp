@@ -271,6 +271,8 @@ asio::awaitable<void> peer_session::read_loop() {
     if (paused_ || cut_)
       continue;
     const auto found = decode_frame({in_.data() + begin_, end_ - begin_}, net_->settings.limits.max_frame);
+    if (begin_ != end_)
+      net_->observer->on_partial_frame(*this);
     const bool more = co_await read_more(found.wanted);
     if (!more)
       co_return;
