@@ -1,5 +1,6 @@
 """An earlier release beside this build (VER-01, VER-05): a mixed cluster, a rolling upgrade and downgrade under load, a mixed pair."""
 import os
+import re
 import subprocess
 import time
 
@@ -76,6 +77,20 @@ def test_mixed_cluster(place, old):
         mixed.give_role(node)
         file_reaches_all(node, cluster.nodes)
     try_mix(mixed, Load(cluster, 20_000))
+
+
+@pytest.mark.parametrize("old", ["0.5.0"], indirect=True)
+def test_links_of_an_older_member(place, old, cli):
+    cluster = Cluster(place, extra=STEADY_ACTIVE)
+    cluster.nodes[2].daemon = old
+    asked = cluster.form().nodes[0]
+
+    def unknown_links():
+        rows = re.findall(r"^ server-\d  .*", cli.run(asked, "console", "links", "--once")[1], re.M)
+        return [row.count("up, loss unknown") for row in rows if "%" in row or "unknown" in row]
+
+    wait_for(lambda: unknown_links() == [0, 0, 2], 30, "measured links, except from the older member", step=0.5)
+    expect("link-" not in cli.run(asked, "doctor")[1], "a link of the older member is blamed")
 
 
 @pytest.mark.parametrize("old", releases(), indirect=True)

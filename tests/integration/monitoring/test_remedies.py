@@ -387,6 +387,12 @@ def test_space(place, operator):
     operator.sees_end(node, "space-low")
 
 
+def test_links(place, operator):
+    """test_diagnosis.py raises the findings about links, which needs root."""
+    active, other, _ = roles(formed(place))
+    expect(re.search(rf"{name_of(other)} +up ", operator.run(active, "holdfast console links")), "the matrix of links")
+
+
 def test_every_command_was_run(holdfastd, holdfast, clock_shift):
     """First runs the cases that were not selected."""
     cases = [case for name, case in globals().items() if name.startswith("test_") and case is not test_every_command_was_run]
