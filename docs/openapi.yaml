@@ -149,6 +149,16 @@ components:
         Faults: {$ref: "#/components/schemas/Faults"}
         Duties: {$ref: "#/components/schemas/Duties"}
         Unresponsive: {type: array, items: {type: string}}
+        Links:
+          type: array
+          items:
+            type: object
+            additionalProperties: true
+            properties:
+              ConsensusID: {type: string}
+              State: {type: string, description: "One of: unknown, up, lossy, one-way, silent, blocked, down."}
+              RoundTripUs: {type: integer}
+              LossPercent: {type: integer}
         Settings: {type: array, items: {type: object, properties: {Option: {type: string}, Value: {type: string}}}}
         Members:
           type: array
@@ -3714,6 +3724,7 @@ paths:
       operationId: transferRole
       tags: [cluster]
       summary: "Hand the active role to the best other member."
+      parameters: [{name: why, in: query, description: "For the journal.", schema: {type: string, maxLength: 512}}]
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Empty"}}}}
       responses:
         "200": {description: Done., content: {application/json: {schema: {type: string}}}}
@@ -3724,6 +3735,7 @@ paths:
       operationId: transferRoleTo
       tags: [cluster]
       summary: "Hand the active role to this member."
+      parameters: [{name: why, in: query, description: "For the journal.", schema: {type: string, maxLength: 512}}]
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Empty"}}}}
       responses:
         "200": {description: Done., content: {application/json: {schema: {type: string}}}}
