@@ -12,6 +12,10 @@ void change_tracker::observe(const observation& seen) {
     *this = {};
   cluster_ = seen.cluster;
   contact_ = contact_.value_or(seen.now);
+  if (active_.is_nil() && seen.others_vacant_since && *seen.others_vacant_since < *contact_) {
+    contact_ = seen.others_vacant_since;
+    started_without_quorum_ = true;
+  }
   vacant_ = seen.active.is_nil();
   const bool continues = !vacant_ && seen.active == active_ && seen.term == term_;
   // An announcement expires while its member stays active, but not while the election lasts.
@@ -37,7 +41,9 @@ void change_tracker::observe(const observation& seen) {
 
 msg::role_loss change_tracker::loss_of_active() const {
   if (!leaving_)
-    return {active_, std::string(active_.is_nil() ? msg::cause_start : msg::cause_lost)};
+    return {active_, std::string(!active_.is_nil()         ? msg::cause_lost
+                                 : started_without_quorum_ ? msg::cause_quorum
+                                                           : msg::cause_start)};
   return {active_, leaving_->cause, {leaving_->detail.user, leaving_->detail.reason}};
 }
 

@@ -23,8 +23,9 @@ public:
     raft::node_id active; ///< nil: none
     raft::term_t term;
     raft::index_t commit;
-    std::optional<raft::instant> contact; ///< when the active member was last known to work
-    std::optional<announcement> leaving;  ///< of last_active()
+    std::optional<raft::instant> contact;               ///< when the active member was last known to work
+    std::optional<announcement> leaving;                ///< of last_active()
+    std::optional<raft::instant> others_vacant_since{}; ///< the earliest that a member in reach reports
   };
 
   /// Forgets everything when this node has joined another cluster.
@@ -32,6 +33,10 @@ public:
   /// Nil: none since the start.
   [[nodiscard]] raft::node_id last_active() const { return active_; }
   [[nodiscard]] msg::role_loss previous() const;
+  /// When this member lost its active member. Nothing: it has one, or has had none since its start.
+  [[nodiscard]] std::optional<raft::instant> vacant_since() const {
+    return vacant_ && !active_.is_nil() ? contact_ : std::nullopt;
+  }
 
 private:
   [[nodiscard]] msg::role_loss loss_of_active() const;
@@ -40,6 +45,7 @@ private:
   raft::node_id active_;
   raft::term_t term_;
   bool vacant_ = true;
+  bool started_without_quorum_ = false;
   raft::index_t commit_;
   raft::instant committed_at_;
   std::optional<raft::instant> contact_; ///< or the first observation

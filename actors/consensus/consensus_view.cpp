@@ -31,6 +31,9 @@ msg::member_summary consensus_impl::own_summary() const {
   if (!own_.leaves_for.empty())
     out.leaving = {leaving_user_, leaving_figures_,
                    static_cast<std::uint32_t>((now() - leaving_since_) / std::chrono::milliseconds(1))};
+  else if (const auto since = config_.memory->changes.vacant_since())
+    out.leaving.stopped_ms = static_cast<std::uint32_t>(
+        std::min<std::int64_t>((now() - *since) / std::chrono::milliseconds(1), UINT32_MAX));
   const auto& members = core_->members().members;
   const auto followers = core_->peers();
   for (std::size_t at = 0; at < members.size(); ++at) {
@@ -112,8 +115,16 @@ void consensus_impl::track_changes() {
   const auto contact = active != core_->self() ? core_->last_leader_contact()
                        : holds_lease()         ? std::optional(now())
                                                : std::nullopt;
+  std::optional<raft::instant> vacant_since;
+  for (const auto& member : core_->members().members) {
+    const auto* known = changes.last_active().is_nil() ? summaries_.last_of(member.id) : nullptr;
+    if (known == nullptr || !known->summary.active_id.empty() || known->summary.leaving.stopped_ms == 0)
+      continue;
+    const auto since = known->made - std::chrono::milliseconds(known->summary.leaving.stopped_ms);
+    vacant_since = std::min(since, vacant_since.value_or(since));
+  }
   changes.observe({now(), core_->cluster(), active, core_->term(), core_->status().commit, contact,
-                   announcement_of(changes.last_active())});
+                   announcement_of(changes.last_active()), vacant_since});
 }
 
 /// A leader knows nothing of a follower's log until it has acknowledged an entry of this term.

@@ -48,6 +48,8 @@ std::string describe_cause(const active_change& change) {
   const auto reason = change.reason.empty() ? "" : ": " + change.reason;
   if (change.cause == cause_start)
     return change.to_name + " was elected after its start";
+  if (change.cause == cause_quorum)
+    return "an election after a loss of quorum";
   if (change.cause == cause_lost)
     return from + " became unreachable";
   if (rule_number(change.cause) != 0)
@@ -64,9 +66,13 @@ std::string describe(const active_change& change) {
                                   ms < 1000 ? fmt::format("{} ms", ms)
                                             : fmt::format("{:.1f} s", static_cast<double>(ms) / 1000));
   if (change.from_id.empty())
-    return change.to_name + " is active after its start" + outage;
+    return change.to_name + " is active";
   if (change.from_id == change.to_id)
-    return change.to_name + " is active again after " + (started ? "its start" : "an election") + outage;
+    return change.to_name + " is active again after " +
+           (started                        ? "its start"
+            : change.cause == cause_quorum ? "a loss of quorum"
+                                           : "an election") +
+           outage;
   return fmt::format("active role moved from {} to {}: {}{}{}", change.from_name, change.to_name,
                      change.cause == cause_lost ? "an election, because " : "", describe_cause(change),
                      outage);

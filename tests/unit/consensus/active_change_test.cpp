@@ -54,6 +54,18 @@ TEST_CASE_FIXTURE(tracked_member, "a switchover that failed does not explain a l
   CHECK(tracker.previous().detail.user.empty());
 }
 
+TEST_CASE_FIXTURE(tracked_member,
+                  "a member that has just started learns the outage from one that witnessed it") {
+  observe(60s, {}, 1, 60s);
+  tracker.observe({start + 61s, {}, {}, {1}, {1}, {}, {}, start + 48s});
+  CHECK_FALSE(tracker.vacant_since().has_value());
+  observe(62s, second, 2, 62s);
+  CHECK(tracker.previous().cause == "quorum");
+  CHECK(tracker.previous().detail.stopped_ms == 14'000);
+  observe(70s, {}, 3, 62s);
+  CHECK(tracker.vacant_since() == start + 62s);
+}
+
 TEST_CASE("only the newest records of changes are kept") {
   std::vector<msg::stored_change> stored;
   for (std::size_t count = 0; count < msg::active_changes_kept; ++count) {

@@ -13,6 +13,8 @@ namespace holdfast::msg {
 inline constexpr std::size_t active_changes_kept = 100;
 /// The successor was started after the previous member had stopped serving, so it knows neither why nor when.
 inline constexpr std::string_view cause_start = "start";
+/// The same, but another member has told it since when no member has been active.
+inline constexpr std::string_view cause_quorum = "quorum";
 
 struct active_change {
   std::uint64_t term = 0;
@@ -21,7 +23,7 @@ struct active_change {
   std::string from_name{};
   std::string to_id{};
   std::string to_name{};
-  std::string cause{}; ///< one of move_causes, cause_lost or cause_start
+  std::string cause{}; ///< one of move_causes, cause_lost, cause_start or cause_quorum
   std::string user{};
   std::string reason{};        ///< the user's, or what the rule measured
   std::uint64_t outage_ms = 0; ///< without writes; a lower bound for cause_start

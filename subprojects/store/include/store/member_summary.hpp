@@ -22,7 +22,7 @@ namespace holdfast::msg {
 struct departure {
   std::string user{};           ///< who ordered it; empty: nobody
   std::string reason{};         ///< the user's, or what a rule measured
-  std::uint32_t stopped_ms = 0; ///< for how long it has taken no writes
+  std::uint32_t stopped_ms = 0; ///< for how long it has taken no writes, or else has known no active member
 };
 
 struct link_summary {
