@@ -194,6 +194,8 @@ private:
   [[nodiscard]] msg::link_summary link_to(raft::node_id member, bool heard) const;
   [[nodiscard]] msg::member_summary own_summary() const;
   [[nodiscard]] cluster_view view() const;
+  /// Every member that could take over would return the role by rule R15.
+  [[nodiscard]] bool has_best_links() const;
   void spread_view();
   void judge_links(const cluster_view& known);
   [[nodiscard]] std::optional<announcement> announcement_of(raft::node_id member) const;

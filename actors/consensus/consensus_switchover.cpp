@@ -5,9 +5,27 @@
 
 namespace holdfast::consensus {
 
+bool consensus_impl::has_best_links() const {
+  bool any_worse = false;
+  for (const auto& [id, peer] : peers_) {
+    const auto* digest = digests_.of(id, now());
+    const auto* member = core_ ? core_->members().find(id) : nullptr;
+    if (digest == nullptr || member == nullptr || !member->voter || member->observer)
+      continue;
+    if (!digest->shows(rule_of_links))
+      return false;
+    any_worse = true;
+  }
+  return any_worse && own_.illness.empty() && !own_.draining;
+}
+
 consensus_impl::admin_promise consensus_impl::hand_over_as_asked(raft::node_id target, std::uint64_t limit_ms,
                                                                  const msg::departure& detail) {
-  if (auto objection = objection_to(target); !objection.empty()) {
+  auto objection = objection_to(target);
+  if (target.is_nil() && !detail.user.empty() && has_best_links())
+    objection =
+        "every other member has worse links, and would return the role (rule R15); see holdfast status";
+  if (!objection.empty()) {
     auto refused = make_response_promise<admin_promise>();
     refused.deliver(msg::admin_result{false, std::move(objection)});
     return refused;
