@@ -140,11 +140,18 @@ audit::entry audit_entry_of(const queued_call& call, bool committed, const msg::
   else
     out.changes.push_back({audit::category::writes, "write", key.empty() ? "" : "etcd/" + std::string(key)});
   out.index = call.result.index();
-  out.via = call.forwarded ? "" : msg::own_log_name();
-  for (const auto& member : routing.known)
-    if (call.forwarded && stable_id(member.consensus_id) == call.call.member_id())
-      out.via = member.name;
+  out.via = member_of_entry(call, routing);
   return out;
+}
+
+std::string member_of_entry(const queued_call& call, const msg::routing_view& routing) {
+  if (!call.forwarded)
+    return msg::own_log_name();
+  const auto is_entry = [&call](const msg::routed_member& one) {
+    return stable_id(one.consensus_id) == call.call.member_id();
+  };
+  const auto found = std::ranges::find_if(routing.known, is_entry);
+  return found == routing.known.end() ? "" : found->name;
 }
 
 } // namespace holdfast::etcd

@@ -36,5 +36,7 @@ private:
 /// With its changes if it is `committed`. Otherwise with its first key and an unknown outcome.
 [[nodiscard]] audit::entry audit_entry_of(const queued_call& call, bool committed,
                                           const msg::routing_view& routing);
+/// The name of the member that the client called; empty if it is not known.
+[[nodiscard]] std::string member_of_entry(const queued_call& call, const msg::routing_view& routing);
 
 } // namespace holdfast::etcd

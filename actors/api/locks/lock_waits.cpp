@@ -116,7 +116,9 @@ std::int64_t lock_age_ms(const lock_client& client) {
 
 protocol::chain_step lock_step(const lock_client& client, const std::string& action) {
   const auto& origin = client.origin;
-  const auto address = origin.client.empty() ? "" : net::canonical_address(net::without_port(origin.client));
+  auto address = origin.client.empty() ? "" : net::canonical_address(net::without_port(origin.client));
+  if (!origin.via.empty() && net::is_loopback(address))
+    address += " of " + origin.via;
   const auto host = !client.host.empty() ? client.host : !address.empty() ? address : "an unknown host";
   return {"", host, "client",
           fmt::format("{}{} {}", origin.user.empty() ? "an unknown user" : origin.user,

@@ -222,6 +222,7 @@ runtime::task sequencer::evaluate(const store_state& state, keyspace& keys, queu
     const auto& request = call.call.request();
     keys.origin.user = who->name();
     keys.origin.client = call.client_address();
+    keys.origin.via = member_of_entry(call, shared_.role.routing());
     keys.origin.at_ms = request.has_import_step() ? 0 : msg::wall_ms();
     call.result.Clear();
     const std::function<void()> work = [&] {

@@ -44,4 +44,4 @@ def test_etcd_lock(place, cli):
         lease = wait_for(holder.lines, 30, "the lock")[0].rpartition("/")[2]
         with etcdctl.running("lock", "nightly"):
             wait_why(cli, third, rf"waits for the etcd lock nightly.*"
-                                 rf"127\.[\d.]+.*{USER} \(lease {lease}\) holds it, and asked for it \d+ s")
+                                 rf"127\.[\d.]+ of server-\d.*{USER} \(lease {lease}\) holds it, and asked for it \d+ s")
