@@ -99,7 +99,7 @@ void run_journal(const surroundings& around, const journal_wish& wished) {
   const auto since_ms = wished.since ? std::max<std::int64_t>(msg::wall_ms() - wished.since->count(), 0) : 0;
   const auto until_ms = wished.until ? std::max<std::int64_t>(msg::wall_ms() - wished.until->count(), 0) : INT64_MAX;
   if (until_ms < since_ms)
-    throw failure{"--until is before --since: a time of day means its last occurrence, so add the date"};
+    throw failure{"--until is before --since: give a later time, or a shorter duration"};
   const bool searches = wished.since || wished.until || !wished.filter.empty();
   auto history = history_of(false, searches ? most_entries : usual_entries, since_ms);
   history.fields += wished.until ? fmt::format(R"(,"UntilMs":{})", until_ms) : "";

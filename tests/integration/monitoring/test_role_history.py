@@ -6,7 +6,7 @@ import time
 import pytest
 
 from cluster_harness import STEADY, Cluster
-from cluster_tools import own_id
+from cluster_tools import own_id, quietly
 from harness import USER, wait_for
 from recovery_tools import is_active
 from timing import DEADLINE
@@ -52,6 +52,7 @@ def test_switchover_and_failover(cluster, cli):
     assert [one.get("Repeat", False) for one in entries] == [False, True] * 2
     assert journal(cli, third, "--until", "1h") == []
     assert cli.run(third, "journal", "--since", "1h", "--until", "2h")[0] == 1
+    assert journal(cli, third, "--since", "1h", "--until", time.strftime("%H:%M", time.localtime(time.time() + 3600)))
 
 
 def test_crash_after_the_role_has_returned(cluster, cli):
@@ -62,6 +63,22 @@ def test_crash_after_the_role_has_returned(cluster, cli):
         wait_moves(cli, other, count)
     first.kill()
     assert "became unreachable" in wait_moves(cli, other, 3)[2]
+
+
+@pytest.mark.heavy
+def test_outage_that_the_successor_did_not_witness(cluster, cli):
+    survivor = cluster.active()
+    others = [node for node in cluster.nodes if node is not survivor]
+    for node in others:
+        node.kill()
+    began = time.monotonic()
+    wait_for(lambda: "finding no-quorum began" in "".join(journal(cli, survivor)), DEADLINE, "the loss of quorum", step=0.5)
+    time.sleep(5)  # the length of the outage is the input
+    outage = time.monotonic() - began
+    for node in others:
+        node.start(wait=False)
+    lines = wait_for(lambda: quietly(lambda: journal(cli, survivor, "--filter", "writes stopped")), DEADLINE, "the record", step=0.5)
+    assert float(re.search(r"writes stopped for ([\d.]+) s", lines[0])[1]) >= outage - 0.1
 
 
 @pytest.mark.heavy

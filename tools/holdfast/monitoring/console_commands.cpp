@@ -77,13 +77,18 @@ void add_console_commands(CLI::App& app, context& c) {
           "--since", [j](const std::string& word) { j->since = time_since(word); },
           "where to start, such as 2h, 14:30 or a date; default: the last 200 entries")
       ->type_name("TIME");
-  auto* until = journal->add_option_function<std::string>(
-      "--until", [j](const std::string& word) { j->until = time_since(word); }, "where to end, in the same forms");
+  auto end = std::make_shared<std::string>();
+  auto* until = journal->add_option("--until", *end, "where to end, in the same forms");
   until->type_name("TIME");
   journal->add_option("--filter", j->filter, "only entries that contain this text, in any case");
   journal->add_flag("--follow", j->follow, "keep printing new entries")->excludes(until);
   journal->add_flag("--json", j->json, "print one JSON object per line");
-  journal->callback([j, &c] {
+  journal->callback([j, end, &c] {
+    if (!end->empty())
+      j->until = time_since(*end);
+    const bool is_time_of_day = end->find(':') < 3;
+    if (is_time_of_day && j->since && j->until > j->since) // its next occurrence is meant
+      *j->until -= std::chrono::hours(24);
     j->json = j->json || c.config.output.wants_json();
     console::run_journal(surroundings_of(c), *j);
   });
