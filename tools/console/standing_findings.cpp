@@ -99,11 +99,13 @@ line_ptr checked_absence(const model& seen, const finding_map& all, line_ptr fin
     return finding;
   if (heard && has_rule(all, "link-down"))
     return nullptr;
+  const auto* reporter = seen.find(finding->text("Node"));
+  // Members on the other side of a partition do not count.
   const auto is_linked = [&](const member& other) {
     const auto* link = link_between(seen, other, *subject);
-    return link != nullptr && link->flag("Up") && other.id != finding->text("Node");
+    return link != nullptr && link->flag("Up") && reporter != nullptr && &other != reporter &&
+           !is_broken(condition_of(link_between(seen, *reporter, other)));
   };
-  const auto* reporter = seen.find(finding->text("Node"));
   if (finding->text("Cause").empty() && std::ranges::none_of(seen.members(), is_linked) &&
       reporter != nullptr && is_broken(condition_of(link_between(seen, *reporter, *subject)))) {
     const std::string margin(finding->text("What").ends_with(findings::no_margin) ? findings::no_margin : "");

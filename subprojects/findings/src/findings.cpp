@@ -148,7 +148,7 @@ private:
                  "base root (wal and wal.damaged-*). Check the memory, disk and version of an inconsistent "
                  "member, remove it and enroll it again, which replays the log; with a consistent majority "
                  "the rest recover automatically");
-    if (!member.cut_off)
+    if (!member.cut_off && (is_in_reach(member) || !has_link_to(member, msg::link_condition::blocked)))
       look_at_progress(member);
     if (reports_expired_token(member.error))
       return; // it responds, and the clock is the finding
@@ -163,6 +163,10 @@ private:
       examine_member(member, members_, out_);
   }
 
+  [[nodiscard]] bool has_link_to(const examined_member& member, msg::link_condition condition) const {
+    return std::ranges::any_of(members_, [&](const examined_member& one) { return link_of(one, member.id).quality.condition == condition; });
+  }
+
   /// Removal is suggested only if nothing shows that the member runs.
   void add_absence(const examined_member& member, bool majority) {
     const auto add_away = [&](std::string what, std::string remedy) {
@@ -171,21 +175,24 @@ private:
     const std::string margin(majority && !spare_ ? no_margin : "");
     const std::string check_network(cut_off_remedy);
     const std::string check_daemon = "check that its daemon is running and its address is reachable";
-    const auto gets_attempts = [&member](const examined_member& one) {
-      return link_of(one, member.id).quality.condition == msg::link_condition::blocked;
-    };
+    const bool gets_attempts = has_link_to(member, msg::link_condition::blocked);
     if (member.cut_off)
       add_away(std::string(cut_off_text) + margin, check_network);
     else if (member.heard)
       add_away("does not respond at " + member.address + ", although other members hear it: " + member.error,
                "check that its daemon is running and its API address is reachable from here");
-    else if (std::ranges::any_of(members_, gets_attempts))
+    else if (gets_attempts && !majority)
+      add_away("is running, but does not receive the packets of " + members_.front().name,
+               "check the firewalls and routes between these hosts, beginning at " + members_.front().name);
+    else if (gets_attempts)
       add_away("is running, but cut off: its connection attempts arrive, and the replies do not" + margin, check_network);
     else if (member.second_hand && !majority)
       add_away("is unknown from here: " + member.error, check_daemon);
     else
       add_away((member.second_hand ? "is unreachable: " : "does not respond at " + member.address + ": ") + member.error + margin,
-               check_daemon + (majority ? std::string(removal_advice) + member.id : ""));
+               has_link_to(member, msg::link_condition::silent)
+                   ? "its connections are still open: check whether its daemon or host is frozen or overloaded"
+                   : check_daemon + (majority ? std::string(removal_advice) + member.id : ""));
   }
 
   void look_at_moves() {

@@ -81,6 +81,9 @@ private:
           "check that its daemon is running and can reach this node's API; its log shows why it does not "
           "connect. If it is permanently lost: holdfast system ha remove " +
               row.id);
+    else if (row.purpose == "standby" && row.silent_ms > 3000) // it stays in sync until a write has waited for it
+      add("standby-away", severity::warning, fmt::format("{} has been silent for {} s", name, row.silent_ms / 1000),
+          "check the network between the nodes, and whether its daemon or host is frozen");
     else if (state == "Syncing")
       add("standby-behind", severity::note, fmt::format("{} is still {} bytes behind", name, row.lag_bytes),
           "wait; if this persists, check the network between the nodes and the standby's disk");

@@ -5,16 +5,18 @@ Requirements: C-23.
 """
 import itertools
 import re
+import signal
 import time
 
 import pytest
 
 from diagnosed_site import Site
 from harness import wait_for
-from link_faults import blocked, cut, lossy, run_on, wait_no_findings
+from link_faults import blocked, cut, dropping, lossy, run_on, wait_diagnosis, wait_no_findings
+from steady import freeze
 from timing import DEADLINE, SOAK, figure
 
-pytestmark = [pytest.mark.heavy, pytest.mark.root, pytest.mark.time_limit(600)]
+pytestmark = [pytest.mark.heavy, pytest.mark.root, pytest.mark.time_limit(900)]
 
 
 @pytest.fixture
@@ -35,6 +37,9 @@ def test_cut(site, one, other):
         site.expect_diagnosis("link-down", rf"server-\d: {ends}; .* reach(es)? both")
         site.expect_all_serve()
         assert site.rig.holders()[0] not in (one, other)
+        if len(site.nodes) == 3:
+            refused = run_on(site.cluster.node(site.rig.holders()[0]), site.holdfast, "ha", "transfer")
+            assert refused.returncode == 1 and "rule R15" in refused.stderr
         text = run_on(site.cluster.node(other), site.holdfast, "status").stdout
         assert re.search(rf"^ *server-{other} .*!! (down|blocked)", text, re.M), text
         assert "WRITES UNAVAILABLE" not in text
@@ -80,3 +85,29 @@ def test_role_stays_if_no_member_is_better(site):
                  "the loss to show in the matrix", step=1)
         site.writer.wait_after(time.monotonic() + 5, DEADLINE)
         assert "R15" not in run_on(site.nodes[0], site.holdfast, "journal").stdout
+
+
+@pytest.mark.apart
+@pytest.mark.parametrize("count", [3])
+def test_member_that_receives_nothing(site):
+    with blocked(site.rig, 1, 2), blocked(site.rig, 3, 2):
+        for k, command in itertools.product((1, 3), ("status", "doctor")):
+            wait_diagnosis(site.cluster.node(k), site.holdfast, command,
+                           lambda one: one["Name"] == "server-2" and one["What"].startswith("is running, but cut off"))
+
+
+@pytest.mark.apart
+@pytest.mark.parametrize("count", [5])
+def test_partition_seen_from_outside(site, cli):
+    pairs = list(itertools.product((4, 5), (1, 2, 3)))
+    with dropping(site.rig, *((one, other, 100) for pair in pairs for one, other in (pair, pair[::-1]))):
+        wait_for(lambda: cli.run(site.nodes[0], "status")[1].count("is running, but cut off from") >= 2, 60,
+                 "both members of the minority to be reported as running", step=0.5)
+
+
+def test_silent_standby_of_an_idle_pair(pair, cli):
+    active, standby = pair
+    freeze(standby)
+    wait_for(lambda: "has been silent for" in cli.run(active, "status")[1], 30, "the finding", step=0.5)
+    standby.process.send_signal(signal.SIGCONT)
+    wait_for(lambda: "[standby-away]" not in cli.run(active, "status")[1], 30, "its end", step=0.5)

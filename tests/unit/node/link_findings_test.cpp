@@ -99,6 +99,10 @@ TEST_CASE_FIXTURE(link_world, "removal is suggested only by a majority that hear
   CHECK(suggests_removal(found_in(findings::seen_from(health_of("a", "ab"), {}))));
   CHECK_FALSE(suggests_removal(found_in(findings::seen_from(health_of("c", "c"), {}))));
   CHECK_FALSE(suggests_removal(found_by_doctor()));
+  for (const auto runs : {link_condition::silent, link_condition::blocked}) {
+    faults["bc"] = {runs};
+    CHECK_FALSE(suggests_removal(found_in(findings::seen_from(health_of("a", "ab"), {}))));
+  }
 }
 
 TEST_CASE_FIXTURE(link_world, "a consequence follows its cause, which takes its severity") {
