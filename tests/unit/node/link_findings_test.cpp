@@ -119,3 +119,17 @@ TEST_CASE_FIXTURE(link_world, "a consequence follows its cause, which takes its 
     CHECK(one.how <= found.front().how);
   }
 }
+
+TEST_CASE_FIXTURE(link_world, "a member that receives nothing is cut off, and its disk is not blamed") {
+  cut("a", "c");
+  cut("b", "c");
+  faults["ac"] = {link_condition::blocked};
+  auto health = health_of("a", "ab");
+  auto& row = health.consensus.progress.emplace_back();
+  row.consensus_id = "c";
+  row.stalled_ms = 9000;
+  row.reconnects = true;
+  const auto found = found_in(findings::seen_from(health, {}));
+  REQUIRE(found.size() == 1);
+  CHECK(found.front().what.starts_with("is running, but cut off"));
+}
