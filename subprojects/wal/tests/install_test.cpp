@@ -288,3 +288,34 @@ TEST_CASE("WAL-05 a received base of which the disk lost a piece on its way is n
            target.commit_install(std::move(*receiver)).ok();
   });
 }
+
+TEST_CASE("WAL-11 a received base is installed on a disk that only the old log can free") {
+  member source;
+  fake_file_system fs;
+  auto made = open_log(fs);
+  fill(*made.instance, 1, 12, 1, 6);
+  auto receiver = begin(*made.instance, source.file);
+  REQUIRE(send(*receiver, source.file, source.file.size()).ok());
+  std::uint64_t used = 0;
+  for (const auto& [name, content] : fs.all())
+    used += content.size();
+  fs.set_capacity(used);
+  REQUIRE(made.instance->commit_install(std::move(receiver)).ok());
+  CHECK(open_log(fs).instance->last_index().value == 25);
+}
+
+TEST_CASE("a power cut while the files are deleted leaves a log that opens") {
+  for (std::uint64_t call = 1;; ++call) {
+    CAPTURE(call);
+    member source;
+    source.fs.cut_power_at(source.fs.calls() + call);
+    const bool done = source.made.instance->delete_files().ok();
+    source.fs.for_each_crash(4, 8, call, [done](fake_file_system& left) {
+      const auto again = open_log(left);
+      CHECK((!done || again.report.first_start));
+      CHECK((again.instance->last_index().value <= 30 || again.report.rotten()));
+    });
+    if (done)
+      break;
+  }
+}

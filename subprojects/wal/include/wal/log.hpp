@@ -242,10 +242,15 @@ public:
   /// Starts or resumes receiving base.<gen> of `file_bytes`; another generation's partial file is removed.
   result<std::unique_ptr<base_receiver>> begin_install(generation gen, std::uint64_t file_bytes);
   /// Replaces everything by the received base: no entries, last_index() == its index. `invalid` if not
-  /// complete, `corrupt` if it fails its checks (nothing changed in both), `no_space` likewise.
+  /// complete, `corrupt` if it fails its checks (nothing changed in both). On a full disk it frees the old files at once.
   status commit_install(std::unique_ptr<base_receiver> receiver);
   /// Removes the partial file.
   status abandon_install(std::unique_ptr<base_receiver> receiver);
+  /// The size of a partial file that an earlier run has left; 0 if there is none.
+  std::uint64_t partial_bytes() const;
+  /// Deletes every file, so that the next open() is a first start. A crash leaves a beginning of the log. Afterwards every
+  /// call answers `poisoned`.
+  status delete_files();
   /// Sets aside the generations before the previous one (renames, quick). Call after commit_base.
   status drop_old_generations();
   /// The same including the previous one, for a disk that has no room for it. A reader that lags then needs base().
