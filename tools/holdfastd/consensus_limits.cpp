@@ -1,7 +1,7 @@
 #include "tools/holdfastd/consensus_limits.hpp"
 
 #include "raft/timing.hpp"
-#include "tools/holdfastd/process_limits.hpp"
+#include "util/process_limits.hpp"
 
 #include <algorithm>
 
@@ -19,7 +19,7 @@ raft::limits consensus_limits(const settings& from) {
   limits.max_append_bytes = piece;
   limits.max_inflight_bytes = {2U << 20U};
   limits.max_uncommitted_bytes = {
-      std::clamp(usable_memory() / 16, 2 * limits.max_entry_bytes.value, limits.max_uncommitted_bytes.value)};
+      std::clamp(util::usable_memory() / 16, 2 * limits.max_entry_bytes.value, limits.max_uncommitted_bytes.value)};
   return limits;
 }
 

@@ -29,7 +29,6 @@ daemon_lib = static_library('holdfast_daemon',
   'start/node_facts.cpp', 'start/space_setup.cpp', 'start/start_conditions.cpp', 'start/stored_addresses.cpp',
   'status_text.cpp',
   'log/log_output.cpp',
-  'process_limits.cpp',
   include_directories: root_inc, dependencies: daemon_deps)
 daemon_dep = declare_dependency(link_with: daemon_lib, dependencies: daemon_deps)
 holdfastd_exe = executable('holdfastd', 'main.cpp', dependencies: daemon_dep, link_args: program_link_args,

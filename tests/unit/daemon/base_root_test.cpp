@@ -1,7 +1,7 @@
 // The folders below the base root and who may enter them, and the memory that the daemon may use.
 // Requirements: B-10, PRE-18.
 #include "tools/holdfastd/base_root.hpp"
-#include "tools/holdfastd/process_limits.hpp"
+#include "util/process_limits.hpp"
 
 #include <doctest/doctest.h>
 
@@ -92,19 +92,25 @@ TEST_CASE("files and plugins may be on disks of their own") {
 TEST_CASE("the memory that the daemon may use is the lowest limit of its cgroup and those above") {
   const scratch root;
   const std::filesystem::path top = root.path;
-  const auto host = usable_memory(top);
+  const auto host = holdfast::util::usable_memory(top);
   CHECK(host > 5000);
   std::filesystem::create_directories(top / "proc/self");
   std::filesystem::create_directories(top / "sys/fs/cgroup/slice/unit");
   std::ofstream(top / "proc/self/cgroup") << "1:name=systemd:/other\n0::/slice/unit\n";
   std::ofstream(top / "sys/fs/cgroup/slice/unit/memory.max") << "max\n";
-  CHECK(usable_memory(top) == host);
+  CHECK(holdfast::util::usable_memory(top) == host);
   std::ofstream(top / "sys/fs/cgroup/slice/memory.max") << "5000\n";
-  CHECK(usable_memory(top) == 5000);
+  CHECK(holdfast::util::usable_memory(top) == 5000);
+  std::ofstream(top / "proc/meminfo") << "MemTotal:       4 kB\nMemFree: 1 kB\n";
+  CHECK(holdfast::util::usable_memory(top) == 4096);
+  std::filesystem::create_directories(top / "sys/fs/cgroup/memory");
+  std::ofstream(top / "proc/self/cgroup", std::ios::app) << "4:memory:/\n";
+  std::ofstream(top / "sys/fs/cgroup/memory/memory.stat") << "cache 7\nhierarchical_memory_limit 3000\n";
+  CHECK(holdfast::util::usable_memory(top) == 3000);
 
-  const auto cores = usable_cores(top);
+  const auto cores = holdfast::util::usable_cores(top);
   std::ofstream(top / "sys/fs/cgroup/slice/unit/cpu.max") << "max 100000\n";
-  CHECK(usable_cores(top) == cores);
+  CHECK(holdfast::util::usable_cores(top) == cores);
   std::ofstream(top / "sys/fs/cgroup/slice/cpu.max") << "50000 100000\n";
-  CHECK(usable_cores(top) == 1);
+  CHECK(holdfast::util::usable_cores(top) == 1);
 }

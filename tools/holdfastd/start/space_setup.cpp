@@ -2,7 +2,7 @@
 
 #include "actors/etcd/space_share.hpp"
 #include "actors/runtime/shared/space_tracker.hpp"
-#include "tools/holdfastd/process_limits.hpp"
+#include "util/process_limits.hpp"
 #include "util/log_line.hpp"
 
 #include <algorithm>
@@ -40,7 +40,7 @@ void return_freed_pages_sooner() {
 } // namespace
 
 space::tracker_ptr make_space_tracker(const settings& options, const std::string& wal) {
-  const auto usable = usable_memory();
+  const auto usable = util::usable_memory();
   if (usable <= 2048 * space::mib)
     return_freed_pages_sooner();
   if (options.memory_budget > usable / 2)

@@ -1,4 +1,4 @@
-#include "tools/holdfastd/process_limits.hpp"
+#include "util/process_limits.hpp"
 
 #include <sched.h>
 #include <sys/resource.h>
@@ -6,21 +6,23 @@
 
 #include <algorithm>
 #include <fstream>
+#include <optional>
+#include <sstream>
 #include <string>
 #include <string_view>
 #include <thread>
 #include <vector>
 
-namespace holdfast::daemon {
+namespace holdfast::util {
 
 namespace {
 
 /// The folders of the process's cgroup and of those above it.
 /// `controller` names a hierarchy of cgroup v1; empty: the unified one (cgroups(7)).
-std::vector<std::filesystem::path> own_cgroups(const std::filesystem::path& root, const std::string& controller = {}) {
+std::vector<std::filesystem::path> own_cgroups(const std::filesystem::path& root, const std::string& controller = {}, pid_t pid = 0) {
   const auto mark = ":" + controller + ":/";
   std::vector<std::filesystem::path> out;
-  std::ifstream groups(root / "proc/self/cgroup");
+  std::ifstream groups(root / "proc" / (pid == 0 ? "self" : std::to_string(pid)) / "cgroup");
   for (std::string line; std::getline(groups, line);) {
     const auto at = line.find(mark);
     if (at == std::string::npos || at != line.find(':'))
@@ -35,19 +37,37 @@ std::vector<std::filesystem::path> own_cgroups(const std::filesystem::path& root
   return out;
 }
 
+/// The number after `name` in a file with one name and value on each line.
+std::optional<std::uint64_t> value_in(const std::filesystem::path& file, std::string_view name) {
+  std::ifstream lines(file);
+  for (std::string line; std::getline(lines, line);) {
+    std::istringstream words(line);
+    std::string first;
+    if (std::uint64_t value = 0; words >> first >> value && first == name && value > 0)
+      return value;
+  }
+  return std::nullopt;
+}
+
 } // namespace
 
-std::uint64_t usable_memory(const std::filesystem::path& root) {
+std::uint64_t usable_memory(const std::filesystem::path& root, pid_t pid) {
   const auto pages = ::sysconf(_SC_PHYS_PAGES);
   auto bytes = pages > 0 ? static_cast<std::uint64_t>(pages) * static_cast<std::uint64_t>(::getpagesize())
                          : UINT64_MAX;
+  // A system container shows its limit only here, through lxcfs. sysinfo(2) bypasses that.
+  if (const auto kib = value_in(root / "proc/meminfo", "MemTotal:"))
+    bytes = std::min(bytes, *kib * 1024);
+  // It includes the cgroups above the root of this namespace. Version 2 has no such figure.
+  for (const auto& group : own_cgroups(root, "memory", pid))
+    bytes = std::min(bytes, value_in(group / "memory.stat", "hierarchical_memory_limit").value_or(bytes));
   for (const auto& [controller, file] : {std::pair{"", "memory.max"}, {"", "memory.high"}, {"memory", "memory.limit_in_bytes"}})
-    for (const auto& group : own_cgroups(root, controller))
+    for (const auto& group : own_cgroups(root, controller, pid))
       if (std::uint64_t most = 0; std::ifstream(group / file) >> most)
         bytes = std::min(bytes, most);
   // These limits count address space, which the allocator keeps after use: about three times the memory.
   for (const auto resource : {RLIMIT_DATA, RLIMIT_AS})
-    if (rlimit limit{}; ::getrlimit(resource, &limit) == 0)
+    if (rlimit limit{}; ::prlimit(pid, resource, nullptr, &limit) == 0)
       bytes = std::min<std::uint64_t>(bytes, limit.rlim_cur / 3);
   return bytes;
 }
@@ -66,4 +86,4 @@ std::size_t usable_cores(const std::filesystem::path& root) {
   return std::max<std::size_t>(cores, 1);
 }
 
-} // namespace holdfast::daemon
+} // namespace holdfast::util
