@@ -2,6 +2,7 @@
 
 #include "etcd/limits.hpp"
 #include "etcd/status.hpp"
+#include "store/space/policy.hpp"
 #include "util/json_fields.hpp"
 #include "util/memory_budgets.hpp"
 #include "util/work_meter.hpp"
@@ -43,10 +44,11 @@ void require_space(const keyspace& keys, std::uint64_t removed, std::uint64_t ad
   const auto& head = keys.head;
   const bool keeps_alive = (leased || removed > 0) && added <= removed + 4 * limits::kib;
   constexpr std::size_t guaranteed_locks = 1000;
-  auto limit = std::min(head.quota, keeps_alive ? keys.room.leased : keys.room.live);
   if (leased && added <= 4 * limits::kib &&
       keys.view().count(table_prefixes[static_cast<std::size_t>(table::lease_keys)]) < guaranteed_locks)
-    limit = head.quota;
+    return;
+  const auto limit = keeps_alive ? std::min(space::with_reserve(head.quota), keys.room.leased)
+                                 : std::min(head.quota, keys.room.live);
   const bool keys_exceed = added > removed && head.live_bytes - removed + added > limit;
   const bool compaction_lags = added > 0 && head.bytes > 2 * head.quota + 16 * limits::mib;
   if (keys_exceed || compaction_lags)
