@@ -139,6 +139,18 @@ void call_queue::put_back(const std::vector<call_ptr>& calls, const std::optiona
   }
 }
 
+void call_queue::postpone(const call_ptr& call) {
+  call->set_error(errors::overloaded); // frees its response
+  call->progress = queued_call::stage::queued;
+  call->changes.set(true);
+  postponed_.push_back(call);
+}
+
+void call_queue::resume() {
+  std::erase_if(postponed_, [](const call_ptr& call) { return call->progress == queued_call::stage::done; });
+  put_back(std::exchange(postponed_, {}));
+}
+
 void call_queue::fail_unknown(const std::vector<call_ptr>& calls) {
   std::vector<call_ptr> repeated;
   for (const auto& call : calls) {

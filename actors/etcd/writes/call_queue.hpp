@@ -72,6 +72,9 @@ public:
 
   /// These were certainly not done. They get another turn before their users' other calls.
   void put_back(const std::vector<call_ptr>& calls, const std::optional<status>& obstacle = {});
+  /// It was not done, and gets no further turn until resume().
+  void postpone(const call_ptr& call);
+  void resume();
   /// These may have been done. Those that are no longer running are left alone.
   void fail_unknown(const std::vector<call_ptr>& calls);
 
@@ -94,6 +97,7 @@ private:
   const member_role& role_;
   std::array<line, call_lanes.size()> lines_;
   net::byte_budget under_way_{SIZE_MAX, SIZE_MAX};
+  std::vector<call_ptr> postponed_;
   bool bulk_is_next_ = false;
 };
 

@@ -45,6 +45,7 @@ runtime::task sequencer::run() {
     const auto ready_at = draining_ && pipeline_.size() > 0 ? time_point::max() : pipeline_.ready_at();
     if (!shared_.role.is_active()) {
       maintenance_.reset();
+      queue_.resume(); // for the forwarder
       co_await queue_.changes.changed(seen, time_point::max());
     } else if (now < ready_at && queue_.empty(call_lane::light) && queue_.empty(call_lane::bulk)) {
       co_await queue_.changes.changed(seen, now + idle_interval);
@@ -267,18 +268,31 @@ awaitable<sequencer::outcome> sequencer::run_batch(state_ptr state, std::vector<
   co_await compute_on(batch_worker_, urgent_work, sequencer_name, maintain);
   const auto until = runtime::clock::now() + evaluation_time;
   const bool takes_calls = !is_deleting(keys);
+  if (!awaits_compaction(keys)) {
+    throttle_ = {};
+    queue_.resume();
+  }
   for (call_ptr call; takes_calls && batch.size() < calls_per_batch && !keys.batch_is_full() &&
-                      !awaits_compaction(keys) && (call = queue_.pop_other());) {
+                      (call = queue_.pop_other());) {
     batch.push_back(call);
     renewals_.apply(maintenance_->timers, state->keys); // it may ask for the time that is left
+    const auto without = keys.save();
+    const bool is_throttled = awaits_compaction(keys);
     co_await evaluate(*state, keys, *call, maintenance_->timers, batch_worker_);
+    if (is_throttled && !throttle_.admits(call->user, without.head, keys)) {
+      keys.roll_back(without);
+      batch.pop_back();
+      queue_.postpone(call);
+    }
     const auto evaluated = runtime::clock::now();
     call->planned_ns = evaluated.time_since_epoch().count();
     if (evaluated >= until)
       break;
   }
   if (batch.empty() && !keys.has_changes())
-    co_return outcome::idle;
+    co_return takes_calls && !(queue_.empty(call_lane::light) && queue_.empty(call_lane::bulk))
+        ? outcome::advanced
+        : outcome::idle;
   renewals_.note_proposal(keys, state->keys);
   auto granted = maintenance_->timers.take_grants();
   renewals_.note_grants(granted);

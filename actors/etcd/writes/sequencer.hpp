@@ -41,6 +41,7 @@ private:
   time_point judged_renewal_ = time_point::max(); ///< when the one arrived that is neither queued nor noted
   serving::expiry_horizon stalls_;
   lease_reserve reserve_;
+  history_throttle throttle_;
   /// Each task has its own thread, so that it waits for no other work.
   api::work_pool batch_worker_{1};
   api::work_pool renewal_worker_{1};

@@ -147,6 +147,22 @@ bool awaits_compaction(const keyspace& keys) {
          (head.retained < head.revision || !sweep_is_done(head));
 }
 
+bool history_throttle::admits(const std::string& user, const head_record& before, const keyspace& keys) {
+  const auto& head = keys.head;
+  // Tombstones are smaller than what they let the sweep remove.
+  if (head.bytes <= before.bytes || head.bytes - before.bytes + head.live_bytes <= before.live_bytes)
+    return true;
+  const auto added = head.bytes - before.bytes;
+  const bool adds_much_history = added + before.live_bytes > head.live_bytes + 4 * limits::kib;
+  const auto share = std::max<std::uint64_t>(keys.room.history / 16, 2 * limits::mib);
+  auto& own = added_[user];
+  if (adds_much_history || own + added > share || total_ + added > 4 * share)
+    return false;
+  own += added;
+  total_ += added;
+  return true;
+}
+
 quota_level quota_level_of(const head_record& head) {
   if (head.quota == 0 || head.live_bytes < head.quota / 5 * 4)
     return quota_level::fine;

@@ -42,8 +42,19 @@ private:
 /// Removes up to about `most` records that no read at head.retained or later needs.
 void sweep(keyspace& keys, std::size_t most);
 
-/// True while writes should wait for run() to shorten the history. Open watches then keep their time to read it.
+/// True while run() must shorten the history before it grows much further. Open watches keep their time to read it.
 [[nodiscard]] bool awaits_compaction(const keyspace& keys);
+
+/// Chooses the writes that go on while awaits_compaction() holds. One object serves one such period.
+class history_throttle {
+public:
+  /// `keys` has the changes of a call of that user, and `before` is its head without them. False: the call must wait.
+  [[nodiscard]] bool admits(const std::string& user, const head_record& before, const keyspace& keys);
+
+private:
+  std::map<std::string, std::uint64_t> added_; ///< bytes, by user
+  std::uint64_t total_ = 0;
+};
 
 enum class quota_level : std::uint8_t { fine, low, full };
 [[nodiscard]] quota_level quota_level_of(const head_record& head);
