@@ -337,8 +337,9 @@ runtime::task boot_server::send_stored(exchange_ptr exchange, msg::file_record f
   if (exchange->head().method == net::http_method::head)
     co_return co_await exchange->respond_stream(std::move(plan.head), plan.length, nullptr);
   if (file.content.size <= msg::small_body) {
-    const auto now = co_await parts_.store->read(msg::consistency::local);
+    auto now = co_await parts_.store->read(msg::consistency::local);
     if (const auto body = now.view ? small_body_in(*now.view, file.content) : std::nullopt) {
+      now.view.reset(); // a slow reader would keep all that is replaced meanwhile
       plan.head.body = body->substr(plan.from, plan.length);
       co_return co_await exchange->respond(std::move(plan.head));
     }

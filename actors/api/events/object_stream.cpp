@@ -46,6 +46,11 @@ struct object_feed {
   bool push(const msg::changes_ptr& batch);
   msg::changes_ptr pop();
 
+  /// Frees what a client that has stopped reading would keep in memory.
+  void miss();
+
+  /// Until a change after it was taken. `waiting` has all that was replaced since, so its limit bounds this too.
+  msg::view_ptr begun_with;
   std::deque<msg::changes_ptr> waiting;
   std::size_t bytes = 0; ///< that `waiting` keeps in memory
   bool missed = false;   ///< some changes: the client must begin again
@@ -71,6 +76,13 @@ bool object_feed::push(const msg::changes_ptr& batch) {
     bytes += size;
   }
   return room;
+}
+
+void object_feed::miss() {
+  missed = true;
+  begun_with = nullptr;
+  waiting.clear();
+  bytes = 0;
 }
 
 msg::changes_ptr object_feed::pop() {
@@ -143,7 +155,6 @@ private:
   std::shared_ptr<net::websocket> socket_;
   std::shared_ptr<object_feed> feed_;
   identity_ptr asker_;
-  msg::view_ptr begun_with_; ///< until a change after it was seen
   std::uint64_t begun_at_ = 0;
   std::uint64_t index_ = 0; ///< everything up to here was told
 };
@@ -163,15 +174,15 @@ bool object_stream::may_list(const kind& desc, std::string_view key, std::string
 
 /// Changes reach the API a little later than the store: those that the first view held already come once more.
 bool object_stream::is_old(const msg::change& change) {
-  if (!change.object || !begun_with_)
+  if (!change.object || !feed_->begun_with)
     return false;
   if (change.what != msg::change::action::remove) {
     if (change.object->rev.value <= begun_at_)
       return true;
-    begun_with_ = nullptr;
+    feed_->begun_with = nullptr;
     return false;
   }
-  const auto had = begun_with_->get(change.prefix, change.key);
+  const auto had = feed_->begun_with->get(change.prefix, change.key);
   return !had || had->rev > change.object->rev; // gone already, or made anew since
 }
 
@@ -192,12 +203,17 @@ awaitable<bool> object_stream::send(std::string text) {
 awaitable<bool> object_stream::send_objects(const kind& desc) {
   std::string from;
   for (bool more = true; more;) {
+    if (feed_->missed)
+      co_return co_await may_go_on();
     std::vector<std::pair<std::string, msg::object_ref>> some;
-    begun_with_->scan(desc.name, from, [&some](std::string_view key, const msg::object_ref& object) {
+    std::size_t bytes = 0;
+    more = false;
+    feed_->begun_with->scan(desc.name, from, [&](std::string_view key, const msg::object_ref& object) {
       some.emplace_back(key, object);
-      return some.size() < objects_at_once;
+      bytes += object->json.size();
+      more = some.size() == objects_at_once || bytes > longest_text_part;
+      return !more;
     });
-    more = some.size() == objects_at_once;
     for (const auto& [key, object] : some) {
       if (!may_list(desc, key, object->json))
         continue;
@@ -241,14 +257,15 @@ awaitable<bool> object_stream::send_all(const log_history& line) {
 awaitable<std::optional<missed_keys>> object_stream::find_missed(std::uint64_t from) {
   auto last = from;
   for (const auto& one : all_kinds())
-    last = std::max(last, begun_with_->last_change(one.name).value);
+    last = std::max(last, feed_->begun_with->last_change(one.name).value);
   missed_keys out(from, std::min(last, begun_at_));
   const bool found = co_await log_.find_missed(ctx_, out);
   // Whose job it was is not known of one that is gone.
   const auto of_unknown_agent = [this](const auto& one) {
-    return find_kind(one.first)->of_agent && !begun_with_->get(one.first, one.second);
+    return find_kind(one.first)->of_agent && !feed_->begun_with->get(one.first, one.second);
   };
-  if (!found || (is_foreign_object(asker_.get(), "") && std::ranges::any_of(out.keys(), of_unknown_agent)))
+  if (!found || feed_->missed ||
+      (is_foreign_object(asker_.get(), "") && std::ranges::any_of(out.keys(), of_unknown_agent)))
     co_return std::nullopt;
   co_return out;
 }
@@ -258,12 +275,13 @@ awaitable<bool> object_stream::send_missed(const missed_keys& missed, std::uint6
   std::size_t looked_at = 0;
   for (const auto& [prefix, key] : missed.keys()) {
     bool going = true;
-    if (++looked_at % objects_at_once == 0)
+    if (++looked_at % objects_at_once == 0 || feed_->missed)
       going = co_await may_go_on();
-    const auto object = begun_with_->get(prefix, key);
+    if (!going)
+      co_return false;
+    const auto object = feed_->begun_with->get(prefix, key);
     const bool is_new = !object || object->rev.value > from;
-    if (going && is_new &&
-        may_list(*find_kind(prefix), key, object ? std::string_view(object->json) : "{}")) {
+    if (is_new && may_list(*find_kind(prefix), key, object ? std::string_view(object->json) : "{}")) {
       auto text =
           change_text(from, prefix, key, object ? object->rev.value : 0,
                       object ? shown_to(asker_.get(), prefix, key, std::string(object->json)) : "null");
@@ -277,17 +295,17 @@ awaitable<bool> object_stream::send_missed(const missed_keys& missed, std::uint6
 
 /// Sends everything, or what has changed since `?from=`.
 awaitable<bool> object_stream::begin(const std::string& own_id) {
-  const auto read = co_await ctx_.shared.store.read(msg::consistency::local);
+  auto read = co_await ctx_.shared.store.read(msg::consistency::local);
   if (!read.view) {
     socket_->close_with(begin_again, "the store does not respond: reconnect");
     co_return false;
   }
-  begun_with_ = read.view;
-  begun_at_ = index_ = begun_with_->applied_index();
+  feed_->begun_with = std::move(read.view);
+  begun_at_ = index_ = feed_->begun_with->applied_index();
   const auto wish = ctx_.head().query_value("from").value_or("");
   std::uint64_t from = 0;
   std::from_chars(wish.data(), wish.data() + wish.size(), from);
-  const auto line = line_of(*begun_with_, own_id);
+  const auto line = line_of(*feed_->begun_with, own_id);
   const auto& head = ctx_.head();
   const bool one_line = head.query_value("cluster") == line.cluster &&
                         head.query_value("node").value_or("") == line.epoch.node &&
@@ -310,7 +328,9 @@ awaitable<bool> object_stream::begin(const std::string& own_id) {
 
 awaitable<bool> object_stream::send_change(const msg::change& change, bool last) {
   const auto* desc = find_kind(change.prefix);
-  if (desc == nullptr || !change.object || is_old(change))
+  if (feed_->missed) // is_old() needs the first view
+    co_return co_await may_go_on();
+  if (!change.object || is_old(change) || desc == nullptr)
     co_return true;
   const bool removed = change.what == msg::change::action::remove;
   if (!removed) // a removal does not say its own index
@@ -343,10 +363,6 @@ awaitable<bool> object_stream::send_changes() {
 
 /// False: the stream has ended, and the client was told to connect again.
 awaitable<bool> object_stream::may_go_on() {
-  if (feed_->missed) {
-    socket_->close_with(begin_again, "changes were missed: reconnect");
-    co_return false;
-  }
   bool same = true;
   try {
     co_await ctx_.still_admitted();
@@ -357,11 +373,13 @@ awaitable<bool> object_stream::may_go_on() {
   } catch (const api_error&) {
     same = false;
   }
-  if (same)
-    asker_ = ctx_.who;
-  else
+  if (!same)
     socket_->close_with(begin_again, "permissions may have changed: reconnect, without from");
-  co_return same && !feed_->gone;
+  else if (feed_->missed)
+    socket_->close_with(begin_again, "changes were missed: reconnect");
+  else
+    asker_ = ctx_.who;
+  co_return same && !feed_->missed && !feed_->gone;
 }
 
 awaitable<void> object_stream::wait() {
@@ -375,11 +393,12 @@ awaitable<void> object_stream::wait() {
 
 awaitable<void> object_stream::run(const std::string& own_id) {
   const auto on_change = [feed = feed_](const msg::changes_ptr& batch) {
-    feed->missed = !feed->push(batch) || feed->missed;
+    if (!feed->missed && !feed->push(batch))
+      feed->miss();
     feed->news.cancel();
   };
   const auto on_end = [feed = feed_] {
-    feed->missed = true;
+    feed->miss();
     feed->news.cancel();
   };
   const auto following = ctx_.first_loop().changes.subscribe(on_change, on_end); // before the view: no gap

@@ -179,10 +179,11 @@ awaitable<msg::file_refusal> try_send_file(request_context& ctx, const std::stri
     co_return msg::file_refusal{};
   }
   if (ctx.head().method == net::http_method::head) {
-    const auto now = co_await ctx.shared.store.read(msg::consistency::local);
+    auto now = co_await ctx.shared.store.read(msg::consistency::local);
     if (const auto stored =
             now.view ? now.view->get(msg::store_prefix(prefix), path) : nullptr) // for `ha diverged --apply`
       plan.head.headers.emplace_back("X-Holdfast-Revision", std::to_string(stored->rev.value));
+    now.view.reset();
     std::function<awaitable<std::string>()> nothing = []() -> awaitable<std::string> {
       co_return std::string();
     };

@@ -58,11 +58,12 @@ std::uint64_t log_offset(const request_context& ctx, std::uint64_t size) {
 
 awaitable<void> get_log(request_context& ctx) {
   const std::string key(ctx.param("key"));
-  const auto view = co_await ctx.view();
+  auto view = co_await ctx.view();
   check_job(ctx, *view, "get", key);
   auto read = [&] { return job_log_pieces(*view, key); };
   auto pieces = co_await ctx.made(std::move(read));
   auto parts = log_extents(*view, key);
+  view.reset(); // a slow reader would keep all that is replaced meanwhile
   auto answer = empty_response(http_status::ok);
   answer.content_type = "application/octet-stream"; // the client streams it; the bytes need not be text
   if (parts.empty()) {
