@@ -2,7 +2,7 @@
 project('util', 'cpp', default_options: ['cpp_std=c++20', 'warning_level=3'])
 
 sources = files('src/address_map.cpp', 'src/base64.cpp', 'src/error_table.cpp', 'src/hex.cpp', 'src/ip_text.cpp',
-  'src/json_members.cpp', 'src/json_reader.cpp', 'src/json_text.cpp', 'src/json_value.cpp', 'src/limit_values.cpp',
+  'src/json_members.cpp', 'src/json_reader.cpp', 'src/json_text.cpp', 'src/json_value.cpp', 'src/limit_values.cpp', 'src/file_systems.cpp',
   'src/process_limits.cpp',
   'src/log_line.cpp', 'src/logged_fields.cpp', 'src/paths.cpp', 'src/process.cpp', 'src/secret_line.cpp',
   'src/tcp_statistics.cpp', 'src/text_input.cpp', 'src/timestamp.cpp',

@@ -5,12 +5,12 @@
 #include "crypto/random.hpp"
 #include "net/peer/udp_probe.hpp"
 #include "net/resolver.hpp"
+#include "util/file_systems.hpp"
 #include "util/json_fields.hpp"
 #include "util/wall_clock.hpp"
 
 #include <boost/asio/ip/tcp.hpp>
 #include <fmt/format.h>
-#include <sys/stat.h>
 
 #include <filesystem>
 
@@ -64,13 +64,22 @@ awaitable<std::string> preflight::check_join(const msg::join_grant& grant, const
 
 /// Blocks. The log counts twice, because compaction writes a new snapshot before it deletes the old one.
 std::string preflight::check_disk(const msg::join_grant& grant) const {
-  std::map<dev_t, std::uint64_t> needed;
+  const auto tree = util::volume_of(config_.tree);
+  const auto wal = util::volume_of(config_.wal);
+  // Separate disks of a type that can share space have different amounts of it free.
+  std::error_code unknown;
+  const auto free_mib = [&unknown](const std::string& path) {
+    return static_cast<std::int64_t>(std::filesystem::space(path, unknown).available >> 20U);
+  };
+  const bool shared =
+      wal.device == tree.device ||
+      (util::may_share_space(wal, tree) && std::abs(free_mib(config_.wal) - free_mib(config_.tree)) < 16);
   for (const auto& [directory, bytes] :
-       {std::pair(config_.wal, 2 * grant.log_bytes), std::pair(config_.tree, grant.file_bytes)}) {
-    struct stat facts {};
-    if (::stat(directory.c_str(), &facts) != 0)
+       {std::pair(config_.wal, 2 * grant.log_bytes),
+        std::pair(config_.tree, grant.file_bytes + (shared ? 2 * grant.log_bytes : 0))}) {
+    if (!std::filesystem::exists(directory, unknown))
       return config_.name + " cannot examine " + directory + ": check its disk";
-    const auto total = spare_disk_bytes + (needed[facts.st_dev] += bytes);
+    const auto total = spare_disk_bytes + bytes;
     if (const auto available = std::filesystem::space(directory).available; available < total)
       return fmt::format("{} has {} MiB of disk space free in {}, and needs {} MiB for the cluster's data: "
                          "free space or enlarge the disk",
