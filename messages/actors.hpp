@@ -52,6 +52,7 @@ struct member_progress {
   std::int64_t stalled_ms =
       0;                   ///< for how long it has been behind without progress; 0: not long enough to count
   bool reconnects = false; ///< it has been in contact since it stalled, so it is not simply down
+  bool lacks_space = false; ///< it is too small for the data, or has room only for deletions
 };
 
 /// One member for status calls (contract §8.1, NodeInfo).

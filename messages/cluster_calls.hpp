@@ -14,6 +14,7 @@ namespace holdfast::msg {
 struct token_join {
   std::string secret_hash{};
   std::string replaces{}; ///< a ConsensusID. If set, the node is only checked, as if that member were gone
+  std::vector<std::string> skipped_checks{};
 };
 
 struct enrol_node {

@@ -77,9 +77,14 @@ struct admission_offer {
   std::uint64_t incarnation = 0;
   bool keeps_log = false;
   std::vector<cluster::join_member> members{};
+  // Bytes; see store/space/members.hpp.
+  std::uint64_t needed_memory = 0;
+  std::uint64_t needed_disk = 0;
+  std::uint64_t inherited = 0;
   static void fields(auto& self, auto&& map) {
     map("ClusterID", self.cluster_id, "RaftID", self.raft_id, "Incarnation", self.incarnation, "KeepsLog",
         self.keeps_log, "Members", self.members);
+    map("NeededMemory", self.needed_memory, "NeededDisk", self.needed_disk, "InheritedData", self.inherited);
   }
 };
 

@@ -104,13 +104,14 @@ struct role_info {
   bool snapshot_being_sent = false;
   bool deletions_only = false; ///< this leader or a majority is low on disk space
   role_loss previous{};        ///< before `active`, or the last one while there is none
+  std::uint64_t wanted_snapshot = 0; ///< the highest member_digest::wants_snapshot_after
 
   /// Unlike consensus_status::holds_activation(), it does not depend on the lease.
   [[nodiscard]] bool holds_activation() const { return !active.is_nil() && active == self; }
 };
 
 inline constexpr std::string_view low_space_refusal =
-    "no space left on the disk of the active node or of a majority: only deletions are accepted";
+    "no space left on the disk or in the memory of the active node or of a majority: only deletions are accepted";
 
 /// Answer to a membership change or a hand-over.
 struct admin_result {

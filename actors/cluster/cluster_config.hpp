@@ -145,6 +145,7 @@ struct cluster_config {
   /// Names what users have stored; empty on a fresh node.
   std::function<std::string(const msg::object_view&)> user_data;
   std::shared_ptr<life_memory> life_cycle_memory = std::make_shared<life_memory>();
+  space::tracker_ptr tracker{};
 };
 
 } // namespace holdfast::cluster

@@ -1,5 +1,6 @@
 #include "actors/cluster/own_record.hpp"
 
+#include "actors/runtime/shared/space_tracker.hpp"
 #include "nodefiles/address_choice.hpp"
 #include "store/entry_kinds.hpp"
 #include "util/base64.hpp"
@@ -31,6 +32,8 @@ msg::member_record record_of(const msg::ha_state& as, const known_facts& known,
   out.observer = as.observer;
   out.public_key = net::to_base64(config.member_key.public_raw());
   out.trust_rank = known.trust_rank;
+  if (const auto has = config.tracker ? config.tracker->own().has : space::capacity{}; has.disk != 0 && has.disk < space::unlimited)
+    out.capacity = space::capacity_to_record(has, out.capacity);
   out.format = msg::newest_format;
   out.version = HOLDFAST_VERSION;
   out.os = "linux";

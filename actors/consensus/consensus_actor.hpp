@@ -28,7 +28,7 @@
 #include "messages/links.hpp"
 #include "messages/standby.hpp"
 #include "messages/vip.hpp"
-#include "store/space/capacity.hpp"
+#include "store/space/recovery.hpp"
 #include "store/view_slot.hpp"
 #include "util/fatal.hpp"
 
@@ -186,7 +186,12 @@ private:
   /// How long that follower has recently taken to store an entry, if that is slow; otherwise zero. Nil: the slowest voter.
   [[nodiscard]] raft::duration slow_write_time(raft::node_id follower) const;
   [[nodiscard]] bool lacks_space_for_writes() const;
-  void share_capacities();
+  void compare_capacities();
+  void limit_replication();
+  /// Why this member cannot hold the data; empty: it can.
+  [[nodiscard]] std::string shortage() const;
+  [[nodiscard]] bool is_too_small(const msg::member_digest& digest) const;
+  [[nodiscard]] std::uint64_t wanted_snapshot() const;
   void describe_followers(runtime::actor_state& out) const;
   [[nodiscard]] std::uint64_t unheard_members() const;
 
@@ -244,6 +249,9 @@ private:
   std::string diverged_; ///< why replay's state cannot be trusted; empty: it can
   bool disk_full_ = false;
   bool low_space_ = false;
+  space::standing space_;
+  bool suspended_ = false;         ///< see space::suspends_replication()
+  bool takes_no_entries_ = false;  ///< as the core was told
   bool deletions_only_ = false; ///< as replay was told
   progress_tracker progress_;
   msg::vip_fitness vip_;

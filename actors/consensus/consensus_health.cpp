@@ -3,7 +3,6 @@
 // Requirements: C-22, PRE-12.
 #include "actors/consensus/consensus_actor.hpp"
 
-#include "actors/runtime/shared/space_tracker.hpp"
 #include "store/clock_offsets.hpp"
 #include "util/log_line.hpp"
 
@@ -38,6 +37,7 @@ bool is_news(msg::member_digest now, const msg::member_digest& told) {
   now.loop_late_us = told.loop_late_us;
   now.disk_free = told.disk_free;
   now.capacity = told.capacity;
+  now.stored = told.stored;
   return now != told;
 }
 
@@ -52,7 +52,8 @@ health_facts consensus_impl::facts_of_health(raft::instant at) const {
   out.diverged = diverged_;
   out.disk_full = disk_full_;
   out.low_space = low_space_;
-  out.disk_stalled = state.disk_stalled;
+  out.shortage = shortage();
+  out.disk_stalled = state.disk_stalled && !suspended_;
   out.disk_wait = state.disk_wait;
   out.limits = config_.limits;
   out.address_trouble = vip_.trouble;
@@ -86,6 +87,7 @@ void consensus_impl::examine() {
     return;
   const auto at = now();
   lapses_.observe(active_node() == core_->self() && !core_->status().transferring, holds_lease(), at);
+  compare_capacities();
   auto verdict = health_.judge(facts_of_health(at), at);
   if (const auto illness = msg::rule_name(verdict.rule); illness != own_.illness) {
     own_.illness = illness;
@@ -110,8 +112,7 @@ void consensus_impl::examine() {
   own_.crashes = host_.crashes;
   own_.services = msg::count_services(host_.services);
   own_.version = config_.version;
-  own_.low_space = low_space_;
-  share_capacities();
+  own_.low_space = low_space_ || space::is_low_on_memory(space_);
   own_.unheard = unheard_members();
   const bool unreached = at < unreached_until_ && unreached_ == active_node() && !follows_silence();
   own_.unreached_term = unreached ? core_->term().value : 0;
@@ -205,6 +206,11 @@ std::optional<msg::member_digest> consensus_impl::digest_of(raft::node_id member
     if (heard.illness.empty() && has_wrong_clock(member)) {
       heard.illness = "R14";
       heard.faults.add(msg::part::clock);
+    }
+    if (is_too_small(heard)) { // release 0.5.0 does not say so itself
+      heard.faults = heard.faulty_parts();
+      heard.faults.add(msg::part::capacity);
+      heard.illness = heard.illness.empty() ? "R6" : heard.illness;
     }
     return heard;
   }
@@ -341,37 +347,6 @@ raft::duration consensus_impl::slow_write_time(raft::node_id follower) const {
   return most > config_.limits.slow_write_limit() ? most : raft::duration{0};
 }
 
-void consensus_impl::share_capacities() {
-  if (!config_.tracker)
-    return;
-  own_.capacity = config_.tracker->own();
-  std::vector<space::peer> responding;
-  std::size_t voters = 0;
-  for (const auto& member : core_->members().members) {
-    voters += member.voter ? 1 : 0;
-    if (const auto* digest = digests_.of(member.id, now()))
-      responding.push_back({member.voter ? space::peer_role::voter : space::peer_role::observer, digest->capacity});
-  }
-  config_.tracker->set_members(std::move(responding), voters / 2 + 1);
-}
-
-/// Writes must stop before they use up the reserves that a majority needs for deletions.
-bool consensus_impl::lacks_space_for_writes() const {
-  std::size_t voters = 0;
-  std::size_t low = 0;
-  std::size_t silent = 0;
-  for (const auto& member : core_->members().members) {
-    if (!member.voter)
-      continue;
-    ++voters;
-    if (const auto* digest = digests_.of(member.id, now()))
-      low += digest->low_space ? 1 : 0;
-    else if (member.id != core_->self())
-      ++silent;
-  }
-  return core_->is_leader() && (low_space_ || (low > 0 && (low + silent) * 2 >= voters));
-}
-
 std::uint64_t consensus_impl::unheard_members() const {
   const auto& members = core_->members().members;
   std::uint64_t out = 0;
@@ -402,7 +377,9 @@ void consensus_impl::tell_redundancy(msg::consensus_status& into) const {
              one.silent < config_.limits.election_timeout_max;
     };
     const bool replicates = self ? stores_here : std::ranges::any_of(followers, follows);
-    storing += member.voter && replicates ? 1 : 0;
+    // A member that takes no entries looks current while nothing is written.
+    const bool is_stopped = !self && digest.low_space && digest.faults.has(msg::part::log_disk);
+    storing += member.voter && replicates && !is_stopped ? 1 : 0;
     const auto duties = digest.duties();
     const bool serves = duties.has(msg::duty::serve_requests) && duties.has(msg::duty::hold_address);
     replicas.push_back({member.voter && replicates && duties.has(msg::duty::store_writes),
@@ -411,7 +388,7 @@ void consensus_impl::tell_redundancy(msg::consensus_status& into) const {
   // The routes that `cluster` published before its fault stay right while this member is active.
   const auto obstacles =
       active_node() == core_->self() ? own_.faults.without({msg::part::cluster}) : own_.faults;
-  if (deletions_only_)
+  if (deletions_only_ && storing * 2 > into.voters)
     into.write_refusal = msg::low_space_refusal;
   else if (config_.gate->bar() != msg::write_bar::none)
     into.write_refusal = to_string(config_.gate->bar());

@@ -63,6 +63,8 @@ msg::consensus_status consensus_impl::status() const {
                                .behind = lag_of(peer),
                                .silent_ms = silent.count(),
                                .snapshot = peer.state == raft::progress_state::snapshot});
+    const auto faulty = digest_of(peer.id).value_or(msg::member_digest{}).faulty_parts();
+    status.progress.back().lacks_space = faulty.has(msg::part::capacity) || faulty.has(msg::part::log_space);
     if (!is_stalled(peer.id))
       continue;
     const auto stalled = progress_.stalled_for(peer.id, now());
@@ -97,15 +99,16 @@ void consensus_impl::tell_role() {
   role.leader = state.leader;
   role.active = active_node();
   role.leader_silent = silence_told_ = follows_silence();
-  role.disk_full = disk_full_;
+  role.disk_full = disk_full_ || suspended_;
   role.deletions_only = deletions_only_ = lacks_space_for_writes();
+  role.wanted_snapshot = wanted_snapshot();
   role.previous = config_.memory->changes.previous();
   role.slowest_match = state.durable.value;
   const auto silence = config_.limits.election_timeout_max;
   for (const auto& peer : core_->peers()) {
     role.has_followers = true;
     // A snapshot is offered to a dead member for as long as it is away, and no cut may wait for that.
-    if (now() - peer.last_heard >= silence)
+    if (now() - peer.last_heard >= silence || is_too_small(digest_of(peer.id).value_or(msg::member_digest{})))
       continue;
     role.snapshot_being_sent = role.snapshot_being_sent || peer.state == raft::progress_state::snapshot;
     role.slowest_match = std::min(role.slowest_match, peer.match.value);

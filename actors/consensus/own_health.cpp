@@ -169,6 +169,8 @@ health_verdict own_health::judge(const health_facts& facts, raft::instant now) {
   // The first rule names the illness, so those that leave clients without service come first.
   if (facts.low_space)
     note_fault(out, msg::part::log_space, 6, "the disk is full");
+  if (!facts.shortage.empty())
+    note_fault(out, msg::part::capacity, 6, facts.shortage);
   if (facts.balanced && !facts.host.dead_link.empty())
     note_fault(out, msg::part::listener, 7,
                facts.host.dead_link + ", the interface of the API, has no carrier");

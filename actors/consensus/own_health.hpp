@@ -34,6 +34,7 @@ struct health_facts {
   std::size_t other_voters = 0;
   std::vector<const msg::member_digest*> others; ///< the fresh digests of those; borrowed
   bool low_space = false;
+  std::string shortage{};          ///< why it cannot hold the data; empty: it can
   std::string file_root_trouble{}; ///< empty: none
   raft::duration disk_wait{0};     ///< the age of the oldest unfinished write to the log
   raft::limits limits{};
@@ -57,7 +58,8 @@ struct health_verdict {
 /// their own, which limit how often the role moves.
 [[nodiscard]] inline bool blocks_activation(msg::part_set faulty) {
   const auto duties =
-      msg::duty_table::remaining(faulty.without({msg::part::listener, msg::part::log_space, msg::part::clock}));
+      msg::duty_table::remaining(
+          faulty.without({msg::part::listener, msg::part::log_space, msg::part::capacity, msg::part::clock}));
   return !duties.has(msg::duty::serve_requests) || !duties.has(msg::duty::store_writes);
 }
 

@@ -52,6 +52,8 @@ bool is_better_off(const role_situation& present, const role_candidate& other, u
   const auto its = standing_of(other.digest, present.needs_address);
   if (present.own.cannot_serve || present.own.low_space)
     return its <= standing::ill;
+  if (present.own.faults.has(msg::part::capacity) && its <= standing::ill && other.digest)
+    return offers_more(*other.digest, present.own);
   if (present.own.draining) // a member that has only just recovered would soon return the role
     return its <= standing::ill && (!other.digest || msg::duty_table::remaining(other.digest->unstable) == msg::all_duties);
   // A member that lacks services looks healthy only because it would not run them.

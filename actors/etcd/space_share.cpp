@@ -14,12 +14,11 @@ double history_share(const msg::object_view& view) {
 space_limits limits_for(const keyspace& keys, const space::tracker_ptr& tracker) {
   if (!tracker)
     return {};
-  const auto plan = tracker->current_plan();
-  const auto limit = space::data_limit(plan.binding);
+  const auto limit = tracker->own().limit;
   const auto data = tracker->footprint_in(keys.view()).data;
   return {.live = keys.head.live_bytes + space::saturating_sub(limit, data),
           .leased = keys.head.live_bytes + space::saturating_sub(space::with_reserve(limit), data),
-          .history = space::history_allowance(space::data_limit(plan.smallest), data)};
+          .history = space::history_allowance(limit, data)};
 }
 
 } // namespace holdfast::etcd

@@ -119,6 +119,10 @@ void add_view(const health_inputs& from, const msg::consensus_status& status, ms
     member.sync_p99_us = digest->sync_p99_us;
     member.slow_disk = has_slow_disk(*digest);
     member.services = digest->services;
+    if (digest->capacity != space::capacity{}) {
+      member.memory_budget = digest->capacity.memory;
+      member.log_disk = digest->capacity.disk;
+    }
   }
 }
 

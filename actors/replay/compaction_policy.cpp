@@ -8,7 +8,7 @@ namespace {
 
 /// Beside `held` bytes and a new log file. The log writer has a reserve for a very small snapshot.
 bool snapshot_fits(const log_facts& facts, std::uint64_t held, std::uint64_t snapshot) {
-  return snapshot <= space::mib || held + snapshot + 2 * space::mib <= facts.room.binding.disk;
+  return snapshot <= space::mib || held + snapshot + 2 * space::mib <= facts.room.disk;
 }
 
 /// The pending snapshot has no room, but enough has been deleted for a new one.
@@ -20,20 +20,24 @@ bool replaces_pending_snapshot(const log_facts& facts) {
 /// Two cuts in a row leave two current snapshots and nothing else, so this cannot stay true.
 bool is_short_of_space(const log_facts& facts) {
   const auto garbage = space::saturating_sub(facts.wal_bytes, 2 * facts.next_snapshot_bytes + 3 * space::mib);
-  if (facts.written_bytes() > facts.allowance() || garbage > 2 * facts.allowance())
+  // A small member gets earlier snapshots, but not so many that they cost the others more than twice their log.
+  const auto snapshot = std::max(facts.last_snapshot_bytes, facts.next_snapshot_bytes);
+  const auto allowance =
+      std::min(facts.allowance(), std::max(space::log_allowance(facts.smallest.disk, snapshot), snapshot / 2));
+  if (facts.written_bytes() > allowance || garbage > 2 * allowance || facts.snapshot_wanted)
     return true;
   // A start holds the headers of all entries of both generations in memory.
-  if (facts.log_entries > std::max<std::uint64_t>(facts.room.smallest.memory / 512, 100'000))
+  if (facts.log_entries > std::max<std::uint64_t>(facts.smallest.memory / 512, 100'000))
     return true;
   // After a large deletion, files and other programs should get the space.
-  return facts.idle && !facts.snapshot_being_sent && facts.wal_bytes > facts.room.smallest.disk / 8 &&
+  return facts.idle && !facts.snapshot_being_sent && facts.wal_bytes > facts.smallest.disk / 8 &&
          garbage > 8 * facts.next_snapshot_bytes;
 }
 
 } // namespace
 
 std::uint64_t log_facts::allowance() const {
-  return space::log_allowance(room.smallest.disk, std::max(last_snapshot_bytes, next_snapshot_bytes));
+  return space::log_allowance(room.disk, std::max(last_snapshot_bytes, next_snapshot_bytes));
 }
 
 compaction_decision decide_compaction(const log_facts& facts, const compaction_limits& limits) {

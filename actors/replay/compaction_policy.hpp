@@ -34,7 +34,9 @@ struct log_facts {
   std::uint64_t rebuilt_bytes = 0;  ///< the part of log_bytes that stands for work, and is not on disk
   std::uint64_t next_snapshot_bytes = 0; ///< an upper bound
   std::uint64_t wal_bytes = 0;           ///< of both generations
-  space::plan room{};
+  space::capacity room{space::unlimited, space::unlimited}; ///< see space::log_room
+  space::capacity smallest = room;
+  bool snapshot_wanted = false; ///< a member can return only by a newer snapshot than the one on offer
   bool idle = false; ///< hardly anything was written for some seconds
   std::uint64_t pending_snapshot_bytes = 0; ///< next_snapshot_bytes at the pending cut; 0 until that is applied
 

@@ -207,6 +207,9 @@ private:
   log_facts facts_;
   std::uint64_t cut_context_ = 0; ///< a compact entry of ours is on its way
   std::uint64_t cut_index_ = 0;   ///< last one applied
+  std::uint64_t previous_cut_index_ = 0;
+  bool out_of_memory_ = false; ///< batches wait meanwhile, and consensus hands out only so many
+  std::uint64_t measured_at_ = 0; ///< store_state::bytes_added at the last refresh_space()
   std::uint64_t hash_context_ = 0;
   bool reclaiming_ = false; ///< the next step is on its way
   bool hash_due_ = false;   ///< commands were applied since the last state_hash entry

@@ -22,7 +22,12 @@ void replay_impl::tick_space() {
 void replay_impl::refresh_space() {
   if (!config_.tracker || !loaded_ || dead_)
     return;
-  config_.tracker->set_store(*store_.snapshot());
+  config_.tracker->set_store(*store_.snapshot(), !start_);
+  measured_at_ = store_.state().bytes_added;
+  // A leader accepts only deletions long before, and must apply them.
+  const bool stops = space::is_out_of_memory(config_.tracker->own()) && role_.role != raft::role::leader;
+  if (std::exchange(out_of_memory_, stops) && !stops)
+    send(this, next_batch_atom::value);
   facts_.wal_bytes = config_.tracker->wal_bytes();
   consider_cut();
   release_delayed();
@@ -56,11 +61,9 @@ std::string replay_impl::admit(const msg::transaction& transaction, std::uint64_
   const auto& state = store_.state();
   charge added{bytes, bytes};
   // No rule applies below half of the limit, so most writes need no lookup.
-  if (state.memory + state.terms.memory + in_flight_.memory + bytes >
-      space::data_limit(facts_.room.binding) / 2) {
+  if (state.memory + state.terms.memory + in_flight_.memory + bytes > space::data_limit(facts_.room) / 2) {
     const auto data = config_.tracker->footprint_in(*store_.snapshot()).data + in_flight_.memory;
-    if (auto why = space::refusal_of(transaction, state, data, config_.tracker->current_plan().binding);
-        !why.empty())
+    if (auto why = space::refusal_of(transaction, state, data, config_.tracker->limit()); !why.empty())
       return why;
     added.memory = space::net_growth(transaction, state);
   }

@@ -21,7 +21,7 @@ void replay_impl::tick_start() {
   delayed_send(this, start_progress::tick_interval, start_tick_atom::value);
   if (!role_.leader.is_nil() && role_.leader != role_.self && !role_.leader_silent && !role_.disk_full)
     start_->note_source();
-  else if (loaded_ && !large_ && waiting_.empty())
+  else if (loaded_ && !large_ && (waiting_.empty() || out_of_memory_))
     start_->note_idle_tick();
   if (!start_->is_confirmed() && !role_.leader.is_nil() && rounds_.empty())
     begin_round();
@@ -53,6 +53,7 @@ void replay_impl::publish_phase() {
       start_.reset();
       config_.feed->caught_up = true;
       caf::anon_send(consensus_, msg::save_atom::value); // see save_if_revoking()
+      refresh_space();
     }
   }
   config_.feed->local_view->set_phase(start_ ? start_->phase() : msg::store_phase::ready);

@@ -7,6 +7,7 @@
 #include "actors/transfer/file_worker.hpp"
 #include "messages/files.hpp"
 #include "messages/notice.hpp"
+#include "util/file_systems.hpp"
 
 #include <boost/asio/any_io_executor.hpp>
 
@@ -32,7 +33,7 @@ struct transfer_config {
   /// Held as long as work is under way: the end of the loop waits for its release.
   std::shared_ptr<void> life;
   /// See disk_room::log_reserve. Any thread; may be empty.
-  std::function<std::uint64_t(std::uint64_t device)> log_reserve{};
+  std::function<std::uint64_t(util::volume files, std::uint64_t free_bytes)> log_reserve{};
 };
 
 } // namespace holdfast::transfer

@@ -8,7 +8,7 @@ sources = files('src/active_change.cpp', 'src/answer_memory.cpp',
   'src/ha_state.cpp', 'src/key_records.cpp', 'src/large_entry.cpp', 'src/member_digest.cpp', 'src/member_summary.cpp',
   'src/object_store.cpp', 'src/snapshot_reader.cpp', 'src/snapshot_writer.cpp', 'src/standby_records.cpp', 'src/state_hash.cpp', 'src/stream_frame.cpp',
   'src/system_secrets.cpp', 'src/transaction_codec.cpp', 'src/trust_rules.cpp', 'src/trust_status.cpp', 'src/space/policy.cpp',
-  'src/space/admission.cpp', 'src/space/footprint.cpp')
+  'src/space/admission.cpp', 'src/space/members.cpp', 'src/space/recovery.cpp', 'src/space/footprint.cpp')
 needs = [subproject('util').get_variable('util_dep'), subproject('raft').get_variable('raft_dep'),
   subproject('wal').get_variable('wal_dep'), subproject('pmap').get_variable('pmap_dep'),
   dependency('libxxhash').partial_dependency(compile_args: true, includes: true)]

@@ -181,7 +181,7 @@ private:
   msg::apply_gate_ptr gate_ = std::make_shared<msg::apply_gate>();
   std::shared_ptr<runtime::watched_value<msg::standby_place_ptr>> place_ =
       std::make_shared<runtime::watched_value<msg::standby_place_ptr>>();
-  space::tracker_ptr tracker_ = make_space_tracker(settings_, with_.layout.wal);
+  space::tracker_ptr tracker_ = make_space_tracker(settings_, with_.layout.root, with_.layout.wal);
   consensus_group group_;
   runtime::relay<peer::links_self> links_;
   runtime::relay<msg::cluster_actor> cluster_;

@@ -24,6 +24,7 @@ cluster::cluster_config service::make_cluster_config() {
   config.executor = loop_.context().get_executor();
   config.group = group_.snapshot();
   config.snapshot = cluster_snapshot_;
+  config.tracker = tracker_;
   config.root_rotation = settings_.root_rotation;
   config.end_daemon = [this] {
     if (std::exchange(ending_, true))

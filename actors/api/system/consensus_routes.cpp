@@ -15,6 +15,7 @@
 #include "objects/model/model.hpp"
 #include "objects/text/time_span.hpp"
 #include "store/enrolment_state.hpp"
+#include "store/space/policy.hpp"
 #include "util/http_status.hpp"
 #include "util/json_fields.hpp"
 #include "util/json_text.hpp"
@@ -59,7 +60,8 @@ awaitable<msg::consensus_status> status_of(system_services& with) {
 awaitable<bool> pair_is_safe(system_services& with) {
   const auto status = co_await status_of(with);
   const auto pair = co_await pair_status(with);
-  if (!pair)
+  const auto use = with.node.figures().space_use;
+  if (!pair || use.standby_too_small)
     co_return false;
   if (pair->role == msg::standby_role::active)
     co_return std::ranges::any_of(pair->streams, [&status](const msg::stream_row& row) {
@@ -67,7 +69,8 @@ awaitable<bool> pair_is_safe(system_services& with) {
     });
   const bool lacks_files =
       status.own.faults.has(msg::part::file_root) || status.own.unstable.has(msg::part::file_root);
-  if (pair->state != msg::sync_state::in_sync || lacks_files || with.node.ha_state()->observer)
+  if (pair->state != msg::sync_state::in_sync || lacks_files || with.node.ha_state()->observer ||
+      use.data > space::with_reserve(use.own_limit))
     co_return false;
   msg::standby_call call = msg::confirm_position{};
   const auto confirmed = co_await with.node.standby(std::move(call));

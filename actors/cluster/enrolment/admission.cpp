@@ -4,6 +4,7 @@
 #include "actors/cluster/enrolment/reach_trial.hpp"
 #include "actors/cluster/own_record.hpp"
 #include "actors/runtime/clock.hpp"
+#include "actors/runtime/shared/space_tracker.hpp"
 #include "crypto/digest.hpp"
 #include "crypto/trust_roots.hpp"
 #include "net/tls/signature.hpp"
@@ -231,8 +232,10 @@ awaitable<msg::cluster_answer> admission::check(const candidate& who, reservatio
   const bool keeps_log = co_await has_beginning(who.log);
   const auto incarnation = next_incarnation(now.members);
   own.raft_id = raft_id_of(who.record.consensus_id, incarnation);
-  co_return msg::cluster_answer::of(
-      msg::admission_offer{to_string(members.cluster), own.raft_id, incarnation, keeps_log, list});
+  const auto needed = config_.tracker ? config_.tracker->own().needed : space::capacity{};
+  co_return msg::cluster_answer::of(msg::admission_offer{to_string(members.cluster), own.raft_id, incarnation,
+                                                         keeps_log, list, needed.memory, needed.disk,
+                                                         config_.tracker ? config_.tracker->inherited() : 0});
 }
 
 awaitable<bool> admission::has_beginning(log_end theirs) {

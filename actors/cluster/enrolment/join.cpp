@@ -7,6 +7,7 @@
 #include "actors/cluster/trust_view.hpp"
 #include "actors/protocol/member_protocol.hpp"
 #include "actors/runtime/clock.hpp"
+#include "actors/runtime/shared/space_tracker.hpp"
 #include "crypto/random.hpp"
 #include "crypto/trust_roots.hpp"
 #include "net/tls/signature.hpp"
@@ -133,6 +134,16 @@ msg::ha_state join::joined_state(const msg::ha_state& posted) const {
   return next;
 }
 
+std::string join::check_capacity(const msg::admission_offer& offer, const std::vector<std::string>& skipped) const {
+  const space::capacity needed{std::ranges::count(skipped, "memory") == 0 ? offer.needed_memory : 0,
+                               std::ranges::count(skipped, "disk") == 0 ? offer.needed_disk : 0};
+  const auto has = config_.tracker ? config_.tracker->capacity_with(offer.inherited) : needed;
+  if (space::holds(has, needed))
+    return {};
+  return config_.name + " cannot hold the cluster's data: it " + space::describe_shortage(has, needed) +
+         ". Delete data on the cluster, or " + space::shortage_remedy(has, needed) + ", then repeat the command";
+}
+
 awaitable<msg::cluster_answer> join::enter_cluster(msg::ha_state posted, const msg::token_join& by_token) {
   join_intent intent;
   intent.token_hash = by_token.secret_hash;
@@ -171,8 +182,15 @@ awaitable<msg::cluster_answer> join::enter_cluster(msg::ha_state posted, const m
         .warn();
     agreed = co_await agree(client, intent, posted);
   }
+  const auto* offer = agreed.get<msg::admission_offer>();
+  if (const auto shortage = offer != nullptr ? check_capacity(*offer, by_token.skipped_checks) : ""; !shortage.empty()) {
+    co_await tell_active(client, intent, msg::admission_phase::cancel);
+    co_return refused(outcome::invalid, shortage);
+  }
   if (!agreed.ok() || replaces_)
     co_return agreed;
+  if (config_.tracker && offer != nullptr)
+    config_.tracker->inherit(offer->inherited);
   intent.backup_dir = new_backup_dir(config_.base_root, config_.wal, std::time(nullptr));
   if (const auto error = co_await enter(intent); !error.empty()) {
     co_await tell_active(client, intent, msg::admission_phase::cancel);

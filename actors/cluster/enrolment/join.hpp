@@ -28,6 +28,9 @@ public:
   [[nodiscard]] std::uint64_t undone() const { return undone_; }
 
 private:
+  /// Empty, or why this node is too small for the cluster.
+  [[nodiscard]] std::string check_capacity(const msg::admission_offer& offer,
+                                           const std::vector<std::string>& skipped) const;
   boost::asio::awaitable<std::string> prove(net::http_client& client, join_intent& intent);
   answer_t tell_active(net::http_client& client, const join_intent& intent, msg::admission_phase phase,
                        log_end own_log = {});

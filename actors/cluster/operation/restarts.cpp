@@ -125,7 +125,7 @@ awaitable<msg::cluster_answer> restarts::allow(std::string raft_id, std::uint64_
   if (!spared)
     co_return refused(outcome::conflict,
                       "Writes would stop without " + name +
-                          ": too few other members are reachable and up to date. Bring them back first "
+                          ": too few other members are reachable and up to date, and have space. Repair them first "
                           "(ha doctor), or repeat with ?force=true to accept the outage");
   const restart_record next{asker->consensus_id, starts, asker->version, now_ms};
   msg::transaction tx;

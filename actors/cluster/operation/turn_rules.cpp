@@ -49,7 +49,7 @@ bool majority_without(const std::string& leaving, const msg::members_info& membe
   for (const auto& member : members.members) {
     const auto id = to_string(member.id);
     const auto keeps_up = [&](const msg::member_progress& row) {
-      return row.id == id && row.silent_ms < silence_ms && row.match >= index && !row.snapshot;
+      return row.id == id && row.silent_ms < silence_ms && row.match >= index && !row.snapshot && !row.lacks_space;
     };
     voters += member.votes ? 1 : 0;
     if (member.votes && id != leaving &&

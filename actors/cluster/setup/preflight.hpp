@@ -8,7 +8,7 @@
 
 namespace holdfast::cluster {
 
-inline constexpr std::array<std::string_view, 4> skippable_checks{"clock", "disk", "mtu", "udp"};
+inline constexpr std::array<std::string_view, 5> skippable_checks{"clock", "disk", "memory", "mtu", "udp"};
 
 /// The total size of the files directly in `directory`.
 [[nodiscard]] boost::asio::awaitable<std::uint64_t> directory_bytes(own_files& files, std::string directory);

@@ -26,7 +26,7 @@ awaitable<msg::cluster_answer> node_setup::join_with_token(msg::join_cluster cal
     co_return refused(outcome::invalid, token.error());
   for (const auto& check : call.skipped_checks) {
     if (std::ranges::count(skippable_checks, check) == 0)
-      co_return refused(outcome::invalid, "--skip-check takes clock, disk, mtu or udp");
+      co_return refused(outcome::invalid, "--skip-check takes clock, disk, memory, mtu or udp");
   }
   // The cluster admits one node at a time, and hosts are often set up in parallel. The API waits for 120 s.
   const auto began = runtime::clock::now();
@@ -124,7 +124,7 @@ awaitable<msg::cluster_answer> node_setup::attempt_join(const msg::join_cluster&
     co_return out;
   const auto& grant = granted.emplace(*out.get<msg::join_grant>());
   msg::enrol_node enrol;
-  enrol.by_token = {secret_hash_, grant.replaces};
+  enrol.by_token = {secret_hash_, grant.replaces, call.skipped_checks};
   adopt_introduction(grant.cluster, enrol.state);
   const std::string member(net::without_port(grant.members.at(0).consensus_addr));
   const auto neighbors = co_await net::resolve_host(member, "");

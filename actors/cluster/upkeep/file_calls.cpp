@@ -103,8 +103,9 @@ boost::asio::awaitable<std::uint64_t> file_calls::last_name() {
 
 /// A member tells what it holds twice a second. When nothing was named since, it holds all that its log has.
 bool file_calls::fail_over_safe(const msg::consensus_status& seen, std::uint64_t named) const {
-  // A member that looks connected but stores nothing must not be what the successor's majority depends on.
-  if (seen.failure_tolerance == 0 && std::ranges::any_of(seen.progress, &msg::member_progress::reconnects))
+  // A member that looks connected but stores nothing, or soon will not, must not be what the successor's majority depends on.
+  const auto is_unreliable = [](const msg::member_progress& one) { return one.reconnects || one.lacks_space; };
+  if (seen.failure_tolerance == 0 && std::ranges::any_of(seen.progress, is_unreliable))
     return false;
   auto others = holdings(seen);
   std::erase_if(others, [&seen](const member_holding& member) { return member.raft_id == seen.node_id; });

@@ -3,6 +3,7 @@
 #include "actors/cluster/commands/settings_plans.hpp"
 #include "actors/cluster/operation/dissolution.hpp"
 #include "actors/runtime/clock.hpp"
+#include "actors/runtime/shared/space_tracker.hpp"
 #include "crypto/trust_roots.hpp"
 #include "nodefiles/damaged_log.hpp"
 #include "nodefiles/vip_interface.hpp"
@@ -46,6 +47,7 @@ awaitable<upkeep::published> upkeep::publish() {
       known_.records()); // before anything is waited for, so that these are the newest facts
   with_.shown.publish();
   tell_preferences();
+  tell_capacities();
   out.status = co_await node_.status();
   if (!out.status.node_id.empty()) // else consensus did not answer
     co_await follow_with_state(out.store, out.status);
@@ -62,6 +64,15 @@ void upkeep::tell_preferences() const {
       out.priorities[raft::parse_node_id(member->second.raft_id).value_or(raft::node_id{})] = priority;
   }
   caf::anon_send(config_.preferences, msg::prefer_atom::value, std::move(out));
+}
+
+void upkeep::tell_capacities() const {
+  if (!config_.tracker)
+    return;
+  std::map<std::string, space::member> recorded;
+  for (const auto& [id, member] : known_.records().members)
+    recorded[member.raft_id] = {.has = member.capacity, .name = member.name};
+  config_.tracker->set_records(std::move(recorded), known_.state->consensus_enabled ? config_.name : "");
 }
 
 awaitable<bool> upkeep::look() {

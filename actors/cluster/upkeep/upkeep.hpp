@@ -52,6 +52,7 @@ private:
   void take_trust(msg::ha_state& next) const;
   boost::asio::awaitable<bool> lead(msg::view_ptr view, const msg::consensus_status& status);
   void tell_preferences() const;
+  void tell_capacities() const;
   boost::asio::awaitable<bool> settle_learner(const msg::member_info& learner,
                                               const msg::consensus_status& status);
 

@@ -262,6 +262,17 @@ wal::status log_disk::append(const std::vector<raft::entry>& entries) {
   return log_->append(records, std::all_of(entries.begin(), entries.end(), is_urgent));
 }
 
+bool log_disk::lacks(const raft::snapshot_meta& snapshot) const {
+  const auto term = log_->term_at({snapshot.index.value});
+  return snapshot.index.value > log_->base().index.value && (!term || term->value != snapshot.term.value);
+}
+
+wal::status log_disk::discard() {
+  if (auto saved = meta_.forget_acknowledged(); !saved)
+    return saved;
+  return log_->delete_files();
+}
+
 wal::status log_disk::sync() {
   return log_->sync();
 }

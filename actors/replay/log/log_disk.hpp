@@ -43,6 +43,10 @@ public:
   [[nodiscard]] wal::status perform(const raft::persist_request& request);
   /// One fdatasync for everything performed since the last one. An error is final.
   [[nodiscard]] wal::status sync();
+  /// Whether that snapshot covers entries that are not here.
+  [[nodiscard]] bool lacks(const raft::snapshot_meta& snapshot) const;
+  /// Marks the node as recovering, and deletes the log. Only the destructor may follow.
+  [[nodiscard]] wal::status discard();
   /// The newest entry that is known to be committed; durable with the next save_hint().
   void note_commit(const wal::synced_hint& commit) { commit_ = commit; }
   /// Makes the synced hint, and what is committed, durable if they lag. An error is final.

@@ -5,13 +5,16 @@
 #include "util/unique_fd.hpp"
 #include "wal/file_system.hpp"
 
+#include <atomic>
+#include <functional>
 #include <mutex>
 #include <string>
 #include <vector>
 
 namespace holdfast::replay {
 
-/// Also the log's file system: when descriptors run out, an operation draws on the reserve and then waits. Thread-safe; blocks.
+/// Also the log's file system: when descriptors run out, an operation draws on the reserve and then waits. So
+/// does a write within a file that finds no space, as with copy on write. Thread-safe; blocks.
 class log_reserve final : public wal::file_system {
 public:
   /// `files` must outlive it.
@@ -22,12 +25,17 @@ public:
   void refill();
   /// Frees one part. False if none is left.
   bool release();
+  /// Repeats an operation that finds no space: with parts of the reserve, and then until another program frees some.
+  [[nodiscard]] wal::status with_space(const std::function<wal::status()>& operation);
   /// Why the file system is short of inodes; empty if it is not.
   [[nodiscard]] std::string inode_shortage() const;
 
+  /// Whether it has opened a file in which overwriting a block takes a new one.
+  [[nodiscard]] bool copies_on_write() const { return copies_on_write_; }
+
   wal::result<std::unique_ptr<wal::file>> open(const std::string& path, wal::open_mode mode) override;
   wal::status rename(const std::string& from, const std::string& to) override {
-    return files_.rename(from, to);
+    return with_space([&] { return files_.rename(from, to); });
   }
   wal::status unlink(const std::string& path) override { return files_.unlink(path); }
   wal::status sync_directory(const std::string& directory) override;
@@ -42,6 +50,7 @@ private:
   std::string directory_;
   mutable std::mutex mutex_;
   std::vector<net::unique_fd> parts_;
+  std::atomic<bool> copies_on_write_ = false;
 };
 
 } // namespace holdfast::replay

@@ -1,5 +1,6 @@
 #include "actors/replay/log/log_writer_actor.hpp"
 
+#include "actors/runtime/shared/space_tracker.hpp"
 #include "util/log_line.hpp"
 
 #include <algorithm>
@@ -187,6 +188,13 @@ void log_writer_impl::watch_space() {
   check_space();
   if (low_space_.empty() && !full_since_)
     config_.reserve->refill();
+  if (declined_ && !dead_) {
+    declined_ = announced_ && disk_->lacks(*announced_);
+    if (declined_)
+      store_chunk({*announced_, 0, {}});
+  }
+  if (config_.tracker)
+    config_.tracker->set_snapshot_trouble(!low_space_.empty() && !awaited_.empty() && awaited_.front().failure_told, declined_);
   delayed_send(this, std::chrono::milliseconds(500), space_atom::value);
 }
 
@@ -199,6 +207,8 @@ void log_writer_impl::check_space() {
   if (shortage.empty() == low_space_.empty())
     return;
   low_space_ = std::move(shortage);
+  if (low_space_.empty() && config_.on_space_returned)
+    config_.on_space_returned();
   measure_disk();
   if (full_since_)
     return;
@@ -219,7 +229,9 @@ std::string log_writer_impl::perform_waiting() {
   std::vector<raft::entry> written;
   card()->set_activity("writing the log");
   while (!waiting_.empty()) {
-    const auto outcome = disk_->perform(*waiting_.front());
+    const auto outcome = has_room_for(*waiting_.front())
+                             ? disk_->perform(*waiting_.front())
+                             : wal::error{wal::error_kind::no_space, 0, "no space left for the log"};
     if (!outcome && outcome.failure().kind == wal::error_kind::no_space) {
       if (config_.reserve && config_.reserve->release())
         continue;
@@ -262,6 +274,14 @@ std::string log_writer_impl::perform_waiting() {
   }
   schedule_hint();
   return full;
+}
+
+// With copy on write, the zeros in the log file hold no space for an entry, and an entry that is half written is fatal.
+bool log_writer_impl::has_room_for(const raft::persist_request& request) {
+  constexpr std::uint64_t for_metadata = std::uint64_t{4} << 20;
+  if (request.entries.empty() || !config_.reserve || !config_.reserve->copies_on_write())
+    return true;
+  return clock().now() < room_until_ || config_.free_bytes() >= 2 * bytes_of(request.entries) + for_metadata;
 }
 
 std::string log_writer_impl::short_of_space() {

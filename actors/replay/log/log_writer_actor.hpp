@@ -74,6 +74,7 @@ struct log_writer_config {
   /// With a reserve, the log goes on below `free_floor` so that deletions work, and consensus is told that space is low.
   std::shared_ptr<log_reserve> reserve;
   space::tracker_ptr tracker{};
+  std::function<void()> on_space_returned{}; ///< may block; may be empty
 };
 
 using flush_atom = caf::atom_constant<caf::atom("flush")>;
@@ -138,6 +139,13 @@ private:
   void send_chunk(const raft::snapshot_meta& meta, std::uint64_t offset, std::uint64_t length,
                   const msg::peer_actor& peer);
   void store_chunk(const msg::snapshot_bytes& chunk);
+  [[nodiscard]] bool begin_receiving(const raft::snapshot_meta& meta);
+  /// A standby takes what its active node sends, or leaves the stream.
+  [[nodiscard]] bool chooses_snapshots() const { return config_.tracker && config_.gate; }
+  void drop_partial_snapshot();
+  void discard_log();
+  [[nodiscard]] bool skip_waiting_entries();
+  [[nodiscard]] bool has_room_for(const raft::persist_request& request);
   void install(const raft::snapshot_meta& meta, bool keep);
   void schedule_hint();
   void hint_due();
@@ -158,6 +166,7 @@ private:
   std::shared_ptr<std::atomic<bool>> ended_ = std::make_shared<std::atomic<bool>>(false);
   std::unique_ptr<wal::base_receiver> receiver_;
   std::optional<raft::snapshot_meta> announced_; ///< what the core wants; other chunks are dropped
+  bool declined_ = false;                        ///< `announced_` is not being received
   msg::consensus_actor consensus_;
   msg::replay_group_actor replay_;
 
@@ -170,6 +179,7 @@ private:
   bool hint_pending_ = false;
   bool postpones_hint_ = false;
   bool base_requeued_ = false;
+  bool has_freed_ = false; ///< files were dropped whose space may not show as free yet
   std::string low_space_; ///< why only deletions are accepted; empty: all writes are
   std::optional<std::chrono::steady_clock::time_point> full_since_;
   std::chrono::steady_clock::time_point room_until_; ///< so long the last look at the free bytes holds

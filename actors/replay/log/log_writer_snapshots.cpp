@@ -1,8 +1,9 @@
-// The half of log_writer that deals with bases: written at a cut, sent to a member, received from one.
+// The part of log_writer that deals with bases: written at a cut, and sent to a member.
 #include "actors/replay/log/log_writer_actor.hpp"
 
 #include "actors/runtime/shared/space_tracker.hpp"
 #include "actors/runtime/spawn_function.hpp"
+#include "util/file_systems.hpp"
 #include "util/log_line.hpp"
 
 #include <utility>
@@ -12,10 +13,6 @@ namespace holdfast::replay {
 namespace {
 
 constexpr auto reclaim_pause = std::chrono::milliseconds(20);
-
-bool same_transfer(const raft::snapshot_meta& one, const raft::snapshot_meta& other) {
-  return one.id == other.id && one.index == other.index && one.size == other.size;
-}
 
 } // namespace
 
@@ -147,6 +144,7 @@ void log_writer_impl::base_written(snapshot_job& job) {
   send(replay_, msg::snapshot_atom::value, base.index.value, base.file_bytes);
   if (auto snapshot = disk_->snapshot_to_send())
     send(consensus_, msg::snapshot_atom::value, *snapshot);
+  has_freed_ = true;
   reclaim();
   begin_next_base();
 }
@@ -176,10 +174,15 @@ void log_writer_impl::make_room(std::uint64_t wanted) {
       return die(msg::exit_code::log_io, more.failure().what, "check the disk");
     if (*more)
       continue;
+    if (std::exchange(has_freed_, false)) {
+      util::collect_freed_space(config_.where.wal);
+      continue;
+    }
     const bool worthwhile = config_.tracker->wal_bytes() > 8 * space::mib;
     if (!worthwhile || log.oldest_generation() == log.base().gen ||
         !good(log.drop_previous_generation(), "dropping the previous generation"))
       return;
+    has_freed_ = true;
     msg::log_line("log_generation_released").with("generation", log.base().gen.value - 1).info();
     if (auto snapshot = disk_->snapshot_to_send())
       send(consensus_, msg::snapshot_atom::value, *snapshot);
@@ -205,89 +208,6 @@ void log_writer_impl::send_chunk(const raft::snapshot_meta& meta, std::uint64_t 
   chunk->offset = offset;
   chunk->bytes.assign(reinterpret_cast<const char*>(bytes->data()), bytes->size());
   send(peer, msg::chunk_atom::value, msg::snapshot_bytes_ptr(chunk));
-}
-
-// A chunk without bytes comes from consensus and names the snapshot that the core wants. Chunks of other
-// snapshots are dropped: only one partial file is kept, and late bytes of a transfer that was given up must
-// not replace it.
-void log_writer_impl::store_chunk(const msg::snapshot_bytes& chunk) {
-  if (chunk.bytes.empty())
-    announced_ = chunk.meta;
-  if (!announced_ || !same_transfer(*announced_, chunk.meta))
-    return;
-  const wal::generation generation{chunk.meta.id.value};
-  if (!receiver_ || receiver_->gen() != generation || receiver_->file_bytes() != chunk.meta.size.value) {
-    make_room(chunk.meta.size.value + config_.free_floor);
-    auto receiver = disk_->log().begin_install(generation, chunk.meta.size.value);
-    if (!receiver) {
-      if (receiver.failure().kind == wal::error_kind::no_space)
-        return met_full_disk(receiver.failure().what);
-      return die(msg::exit_code::log_io, receiver.failure().what, "check the disk");
-    }
-    receiver_ = std::move(*receiver);
-    msg::log_line("snapshot_receiving")
-        .with("generation", generation.value)
-        .with("bytes", chunk.meta.size.value)
-        .with("stored", receiver_->offset())
-        .info();
-  }
-  if (!chunk.bytes.empty() && chunk.offset == receiver_->offset()) {
-    const auto stored = receiver_->write(chunk.offset, std::as_bytes(std::span{chunk.bytes}));
-    if (!stored && stored.failure().kind == wal::error_kind::no_space)
-      return met_full_disk(stored.failure().what);
-    if (!good(stored, "storing a received snapshot"))
-      return;
-  }
-  send(consensus_, msg::chunk_atom::value, chunk.meta.id.value, receiver_->offset());
-}
-
-void log_writer_impl::install(const raft::snapshot_meta& meta, bool keep) {
-  // Requests that came before belong to the log that the snapshot replaces: they are written first.
-  if (!waiting_.empty() && !full_since_)
-    flush();
-  if (dead_)
-    return;
-  if (!waiting_.empty()) // for room on the disk
-    return delayed_send(this, config_.full_retry, msg::install_atom::value, meta, keep);
-  const auto refuse = [&](const std::string& why) {
-    msg::log_line("snapshot_refused").with("reason", why).warn();
-    send(consensus_, msg::install_atom::value, meta.id.value, false);
-  };
-  // The core must get an answer. Otherwise it would wait for ever and take neither entries nor another
-  // snapshot.
-  if (!receiver_ || receiver_->gen().value != meta.id.value)
-    return refuse("snapshot " + std::to_string(meta.id.value) +
-                  " is not what was received here; the leader sends it again");
-  announced_.reset(); // what still comes of it is late
-  if (keep) {
-    auto checked = receiver_->finish();
-    if (checked) {
-      auto committed = disk_->log().commit_install(std::move(receiver_));
-      receiver_.reset();
-      if (!good(committed, "installing a received snapshot"))
-        return;
-      auto reader = disk_->log().open_base({meta.id.value});
-      if (!reader)
-        return die(msg::exit_code::log_io, reader.failure().what, "check the disk");
-      awaited_.clear(); // their cuts are inside it
-      msg::resolve_error("snapshot_failed");
-      auto content = read_base(*reader, config_.limits);
-      if (const auto* error = std::get_if<std::string>(&content))
-        return die(msg::exit_code::state_damaged, *error,
-                   "the snapshot was checked and still cannot be read");
-      send(replay_, msg::snapshot_atom::value, msg::state_image_ptr(std::get<base_content>(content).state),
-           disk_->log().base().file_bytes, disk_->log().last_index().value);
-      send(consensus_, msg::install_atom::value, meta.id.value, true);
-      reclaim(); // what the snapshot took the place of
-      return;
-    }
-    if (checked.failure().kind == wal::error_kind::io) // nobody knows what that disk holds: no second try
-      return die(msg::exit_code::log_io, checked.failure().what,
-                 "check the disk and the kernel log, then start again");
-    refuse(checked.failure().what);
-  }
-  (void)good(disk_->log().abandon_install(std::move(receiver_)), "discarding a received snapshot");
-  receiver_.reset();
 }
 
 } // namespace holdfast::replay

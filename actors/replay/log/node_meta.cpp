@@ -142,17 +142,17 @@ std::optional<disk_refusal> node_meta::load(const first_identity& first) {
                        to_string(first.self),
                    "never copy a base root or its settings between nodes; see holdfast ha repair-state");
   auto changed = meta_;
-  if (first.from_others) {
-    // Before the empty log is opened: whatever this node acknowledged, it does not hold it any more.
-    changed.hint = {};
-    changed.host = host_bytes(recovering_bit, {}, lease_in(meta_));
-  } else if (first.copied || first.votes_again) {
+  if (first.copied || first.votes_again)
     set_copied(changed, first.copied);
-  } else {
-    return std::nullopt;
-  }
-  const auto saved = save(std::move(changed));
+  const auto saved = first.from_others ? forget_acknowledged() : save(std::move(changed));
   return saved ? std::nullopt : std::optional(io_failed(saved.failure()));
+}
+
+wal::status node_meta::forget_acknowledged() {
+  auto changed = meta_;
+  changed.hint = {};
+  changed.host = host_bytes(recovering_bit, {}, lease_in(meta_));
+  return save(std::move(changed));
 }
 
 wal::status node_meta::save_fresh() {

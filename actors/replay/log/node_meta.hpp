@@ -85,6 +85,8 @@ public:
   [[nodiscard]] wal::status note_founded(const wal::synced_hint& synced);
   /// The log lost entries that other members hold; what is committed is for a leader to say.
   [[nodiscard]] wal::status begin_recovering();
+  /// Before the log is lost: whatever this node acknowledged, it does not hold it any more.
+  [[nodiscard]] wal::status forget_acknowledged();
   /// The log is given up whole, and a base comes from another node. Forgets also that this node began its cluster: else the
   /// next start would begin the log anew.
   [[nodiscard]] wal::status forget_log();

@@ -398,7 +398,7 @@ void sink_impl::tick() {
   if (plan_ && told_.state == msg::sync_state::syncing && !plan_->is_live()) // the end is yet to come
     send(replay_, msg::commit_atom::value, std::uint64_t{UINT64_MAX});
   if (const auto& tracker = config_.tracker; tracker && link_ && plan_->is_live())
-    link_->send(msg::stream::capacity{tracker->own().memory, tracker->own().disk});
+    link_->send(msg::stream::capacity{tracker->own().has.memory, tracker->own().has.disk});
   if (++ticks_ % ticks_between_progress == 0)
     note_progress();
 }

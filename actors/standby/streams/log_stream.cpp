@@ -224,9 +224,9 @@ bool log_stream::on_frame(const msg::stream_frame& frame) {
     return true;
   }
   if (const auto* told = std::get_if<msg::stream::capacity>(&frame)) {
-    const auto role = counted_ ? space::peer_role::standby : space::peer_role::observer;
+    const auto role = counted_ ? space::member_role::standby : space::member_role::follower;
     if (config_.tracker && !replaced_ && hello_.purpose != msg::stream_purpose::backup)
-      config_.tracker->set_standby(node_, space::peer{role, {told->memory, told->disk}});
+      config_.tracker->set_standby(node_, space::member{role, {told->memory, told->disk}, "the standby"});
     return true;
   }
   if (!std::holds_alternative<msg::stream::bye>(frame))

@@ -15,6 +15,7 @@
 #include "actors/runtime/bulk_pace.hpp"
 #include "actors/transfer/blobs/blob_store.hpp"
 #include "actors/transfer/blobs/write_behind.hpp"
+#include "util/file_systems.hpp"
 
 #include <functional>
 #include <memory>
@@ -35,7 +36,7 @@ struct blob_area_options {
   /// A sync may have failed since this disk was last open, so cached small bodies may never have reached it.
   bool after_failure = false;
   /// See disk_room::log_reserve. Any thread; may be empty.
-  std::function<std::uint64_t(std::uint64_t device)> log_reserve{};
+  std::function<std::uint64_t(util::volume files, std::uint64_t free_bytes)> log_reserve{};
 };
 
 /// Free space below which nothing more is taken in: 5 % of the disk, at least 64 MiB, at most 4 GiB.

@@ -356,7 +356,7 @@ void blob_files::discard(const std::string& path) {
 wal::result<disk_room> blob_files::room() {
   auto found = disk_.room();
   if (found && options_.log_reserve)
-    found->log_reserve = options_.log_reserve(found->device);
+    found->log_reserve = options_.log_reserve({found->device, found->type}, found->free_bytes);
   return found;
 }
 

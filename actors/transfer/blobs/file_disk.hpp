@@ -39,8 +39,9 @@ struct disk_room {
   std::uint64_t total_bytes = 0;
   std::uint64_t free_inodes = 0;
   std::uint64_t total_inodes = 0; ///< 0: the file system has no limit
-  std::uint64_t log_reserve = 0;  ///< free bytes that the log needs, if it is on the same file system
+  std::uint64_t log_reserve = 0;  ///< free bytes that the log needs, if it may share them
   std::uint64_t device = 0;
+  std::uint64_t type = 0; ///< see util::file_system_type()
 };
 
 /// rename() between two links to one inode does nothing and leaves both.

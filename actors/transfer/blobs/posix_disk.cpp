@@ -15,7 +15,7 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
+#include <sys/statfs.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -288,12 +288,13 @@ public:
   }
 
   wal::result<disk_room> room() override {
-    struct statvfs st {};
+    struct statfs st {};
     struct stat root {};
-    if (::fstatvfs(root_.get(), &st) < 0 || ::fstat(root_.get(), &root) < 0)
-      return disk_failure("statvfs", ".", errno);
-    return disk_room{std::uint64_t{st.f_bavail} * st.f_frsize, std::uint64_t{st.f_blocks} * st.f_frsize,
-                     st.f_favail, st.f_files, 0, root.st_dev};
+    if (::fstatfs(root_.get(), &st) < 0 || ::fstat(root_.get(), &root) < 0)
+      return disk_failure("statfs", ".", errno);
+    const auto block = static_cast<std::uint64_t>(st.f_frsize);
+    return disk_room{st.f_bavail * block, st.f_blocks * block, st.f_ffree, st.f_files, 0, root.st_dev,
+                     static_cast<std::uint32_t>(st.f_type)};
   }
 
   void drop_cached(const std::string& path, std::uint64_t offset, std::uint64_t length) override {

@@ -27,7 +27,8 @@ void record_fields(auto& map, json::is<member_record> auto& r) {
               r.format, "Incarnation", r.incarnation, "Joined", r.joined_ms, "Name", r.name, "OS", r.os,
               "Observer", r.observer, "PublicKey", r.public_key, "RaftID", r.raft_id, "Starts", r.starts,
               "TrustRank", r.trust_rank, "Version", r.version, "VirtInterface", r.virt_interface,
-              "VirtInterfaceScript", r.virt_interface_script);
+              "VirtInterfaceScript", r.virt_interface_script, "MemoryBudget", if_set(r.capacity.memory), "LogDisk",
+              if_set(r.capacity.disk));
 }
 void record_fields(auto& map, json::is<token_record> auto& r) {
   map("Current", r.current, "Holder", r.holder, "Previous", r.previous, "PreviousUntil", r.previous_until_ms);

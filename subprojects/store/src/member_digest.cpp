@@ -87,6 +87,8 @@ std::string encode_digest(const digest_frame& frame) {
   if (digest.capacity != space::capacity{}) {
     out.u64(digest.capacity.memory);
     out.u64(digest.capacity.disk);
+    for (const auto number : {digest.stored.data, digest.stored.history, digest.stored.index, digest.wants_snapshot_after})
+      out.u64(number);
   }
   return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
 }
@@ -132,6 +134,10 @@ std::optional<digest_frame> decode_digest(std::string_view bytes) {
     digest.services = service_counts{in.u32(), in.u32(), in.u32()};
   if (in.remaining() >= 2 * sizeof(std::uint64_t))
     digest.capacity = {in.u64(), in.u64()};
+  if (digest.capacity != space::capacity{} && in.remaining() >= 4 * sizeof(std::uint64_t)) {
+    digest.stored = {in.u64(), in.u64(), in.u64()};
+    digest.wants_snapshot_after = in.u64();
+  }
   const auto printable = [](char c) { return c >= ' ' && c <= '~'; };
   if (!in.ok() || !std::all_of(digest.version.begin(), digest.version.end(), printable))
     return std::nullopt;

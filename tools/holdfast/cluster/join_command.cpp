@@ -196,7 +196,8 @@ void add_join_command(CLI::App& ha, context& c,
   command->add_option("--replace", call->replace, "name or ConsensusID of a dead member to remove");
   command->add_flag("-y,--yes", call->confirmed,
                     "join even if this node holds data, which is moved to a backup");
-  command->add_option("--skip-check", call->skipped_checks, "clock, disk, mtu or udp; may be repeated")
+  command
+      ->add_option("--skip-check", call->skipped_checks, "clock, disk, memory, mtu or udp; may be repeated")
       ->delimiter(',')
       ->allow_extra_args(false);
   command->callback([call, pairs, source, &c, by_introduction = std::move(by_introduction)] {

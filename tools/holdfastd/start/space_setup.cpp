@@ -2,17 +2,27 @@
 
 #include "actors/etcd/space_share.hpp"
 #include "actors/runtime/shared/space_tracker.hpp"
-#include "util/process_limits.hpp"
+#include "nodefiles/state_file.hpp"
 #include "util/log_line.hpp"
+#include "util/process_limits.hpp"
 
 #include <algorithm>
 #include <filesystem>
+#include <fstream>
 #include <jemalloc/jemalloc.h>
-#include <sys/stat.h>
 
 namespace holdfast::daemon {
 
 namespace {
+
+constexpr const char* inherited_name = "inherited-data";
+
+std::optional<std::uint64_t> load_inherited(const std::string& root) {
+  std::uint64_t bytes = 0;
+  return std::ifstream(root + "/" + inherited_name) >> bytes
+             ? std::optional(std::min(bytes, space::unlimited))
+             : std::nullopt;
+}
 
 space::disk_use measure_wal(const std::string& wal) {
   space::disk_use out;
@@ -39,7 +49,8 @@ void return_freed_pages_sooner() {
 
 } // namespace
 
-space::tracker_ptr make_space_tracker(const settings& options, const std::string& wal) {
+space::tracker_ptr make_space_tracker(const settings& options, const std::string& root,
+                                      const std::string& wal) {
   const auto usable = util::usable_memory();
   if (usable <= 2048 * space::mib)
     return_freed_pages_sooner();
@@ -49,19 +60,25 @@ space::tracker_ptr make_space_tracker(const settings& options, const std::string
         .with("memory", usable)
         .with("advice", "snapshots need twice the stored data: lower --memory-budget, or add memory")
         .warn();
-  return std::make_shared<space::tracker>(space::tracker::options{
-      .memory_budget =
-          options.memory_budget != 0 ? options.memory_budget : space::default_memory_budget(usable),
-      .log_limit = options.log_limit,
-      .history_share = etcd::history_share,
-      .measure_disk = [wal] { return measure_wal(wal); }});
+  const auto save = [root](std::uint64_t bytes) {
+    return cluster::write_atomically(cluster::real_files(), root, inherited_name,
+                                     std::to_string(bytes) + "\n")
+        .empty();
+  };
+  return std::make_shared<space::tracker>(
+      space::tracker::options{.usable_memory = std::min(usable, space::unlimited),
+                              .memory_budget = options.memory_budget,
+                              .log_limit = options.log_limit,
+                              .history_share = etcd::history_share,
+                              .measure_disk = [wal] { return measure_wal(wal); },
+                              .inherited = load_inherited(root),
+                              .save_inherited = save});
 }
 
-std::function<std::uint64_t(std::uint64_t)> log_reserve_of(space::tracker_ptr tracker,
-                                                           const std::string& wal) {
-  return [tracker = std::move(tracker), wal](std::uint64_t device) {
-    struct stat found {};
-    return ::stat(wal.c_str(), &found) == 0 && found.st_dev == device ? tracker->reserve_for_log() : 0;
+std::function<std::uint64_t(util::volume, std::uint64_t)> log_reserve_of(space::tracker_ptr tracker,
+                                                                         const std::string& wal) {
+  return [tracker = std::move(tracker), wal](util::volume files, std::uint64_t free_bytes) {
+    return util::may_share_space(util::volume_of(wal), files) ? tracker->reserve_for_log(free_bytes) : 0;
   };
 }
 

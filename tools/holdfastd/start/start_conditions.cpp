@@ -3,6 +3,7 @@
 #include "net/address.hpp"
 #include "nodefiles/state_file.hpp"
 #include "tools/holdfastd/start/stored_addresses.hpp"
+#include "util/file_systems.hpp"
 #include "util/paths.hpp"
 #include "util/unique_fd.hpp"
 
@@ -23,6 +24,9 @@ namespace holdfast::daemon {
 namespace {
 
 namespace fs = std::filesystem;
+
+constexpr off_t probe_bytes_each = off_t{384} << 10;
+constexpr const char* start_reserve_name = "/start-reserve";
 
 msg::fatal_report temporary_failure(std::string what, std::string advice) {
   return {msg::exit_code::failed, std::move(what), std::move(advice), true};
@@ -87,16 +91,15 @@ std::optional<fs::path> unmounted_since_last_start(const base_layout& layout, co
 }
 
 /// Allocates what a start writes. Unlike statvfs, this also meets quotas and the system's limit on open files.
-std::optional<msg::fatal_report> resource_shortage(fs::path directory) {
+std::optional<msg::fatal_report> resource_shortage(fs::path directory, off_t bytes_each) {
   constexpr unsigned files = 4;
-  constexpr off_t bytes_each = off_t{384} << 10;
   for (std::error_code ignored; directory.has_relative_path() && !fs::exists(directory, ignored);)
     directory = directory.parent_path();
   std::vector<net::unique_fd> probes;
   int error = 0;
   while (error == 0 && probes.size() < files) {
     net::unique_fd probe(::open(directory.c_str(), O_TMPFILE | O_RDWR | O_CLOEXEC, 0600));
-    error = probe.valid() && ::fallocate(probe.get(), 0, 0, bytes_each) == 0 ? 0 : errno;
+    error = probe.valid() && (bytes_each == 0 || ::fallocate(probe.get(), 0, 0, bytes_each) == 0) ? 0 : errno;
     probes.push_back(std::move(probe));
   }
   const auto what =
@@ -111,7 +114,35 @@ std::optional<msg::fatal_report> resource_shortage(fs::path directory) {
   return std::nullopt;
 }
 
+/// False if there was none.
+bool release_start_reserve(const base_layout& layout) {
+  const auto path = layout.root + start_reserve_name;
+  // XFS frees the blocks of a deleted file in the background, but those of a truncated one at once.
+  if (const int file = ::open(path.c_str(), O_WRONLY | O_TRUNC | O_NOFOLLOW | O_CLOEXEC); file >= 0)
+    ::close(file);
+  if (::unlink(path.c_str()) != 0)
+    return false;
+  util::collect_freed_space(layout.root);
+  return true;
+}
+
 } // namespace
+
+void keep_start_reserve(const base_layout& layout) {
+  constexpr off_t step = off_t{128} << 10;
+  const bool copies = util::copies_on_write(util::file_system_type(layout.root));
+  const auto bytes = off_t{copies ? 6 : 2} << 20;
+  // With copy on write, the log has no other space for its next entry.
+  if (std::error_code unknown; copies && fs::space(layout.root, unknown).available < std::uintmax_t{32} << 20)
+    return;
+  const net::unique_fd file(
+      ::open((layout.root + start_reserve_name).c_str(), O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600));
+  struct stat found {};
+  if (!file.valid() || ::fstat(file.get(), &found) != 0)
+    return;
+  for (auto size = found.st_size; size < bytes && ::fallocate(file.get(), 0, size, step) == 0;)
+    size += step;
+}
 
 std::optional<msg::fatal_report> missing_mount(const base_layout& layout) {
   for (const auto& directory : data_directories(layout)) {
@@ -136,8 +167,14 @@ std::optional<msg::fatal_report> missing_mount(const base_layout& layout) {
 std::optional<msg::fatal_report> unmet_start_condition(const settings& settings, const base_layout& layout) {
   if (auto mount = missing_mount(layout))
     return mount;
-  for (const auto& directory : {layout.root, layout.wal}) {
-    if (auto shortage = resource_shortage(directory))
+  // A log that exists opens without free space, and a snapshot from the others may be what frees some.
+  const off_t log_bytes_each = util::is_unused_directory(layout.wal) ? probe_bytes_each : 0;
+  for (const auto& [directory, bytes_each] :
+       {std::pair(layout.root, probe_bytes_each), {layout.wal, log_bytes_each}}) {
+    auto shortage = resource_shortage(directory, bytes_each);
+    if (shortage && release_start_reserve(layout))
+      shortage = resource_shortage(directory, bytes_each);
+    if (shortage)
       return shortage;
   }
   const auto listen = addresses_for(settings, state_at_start(settings));

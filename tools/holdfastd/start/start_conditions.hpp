@@ -20,4 +20,8 @@ namespace holdfast::daemon {
 /// from lost data. Each line is `device|bind "MOUNT POINT" "DIRECTORY"`. Returns an error, or an empty string.
 [[nodiscard]] std::string record_mounts(const base_layout& layout);
 
+/// Allocates a file in the base root, as far as there is room, that unmet_start_condition() deletes on a full disk. Unlike the
+/// log's reserve it outlives the process, so that other programs cannot take its space meanwhile.
+void keep_start_reserve(const base_layout& layout);
+
 } // namespace holdfast::daemon

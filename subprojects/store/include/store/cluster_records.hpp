@@ -18,6 +18,7 @@
 
 #include "store/ha_state.hpp"
 #include "store/object_view.hpp"
+#include "store/space/capacity.hpp"
 
 #include <cstdint>
 #include <map>
@@ -82,6 +83,7 @@ struct member_record {
   std::string public_key;   ///< base64 of 32 bytes: whose certificates are its own; empty: it has none yet
   std::string trust_rank;   ///< of the roots that its links go by (trust_rules.hpp); empty: it never said
   std::uint64_t format = 1; ///< the newest one its program reads; release 0.1.0 names none
+  space::capacity capacity{}; ///< roughly; it counts while the member is down. Releases before 0.6.0 name none
   /// Keys this version does not know, with their JSON text, in the order read.
   std::vector<std::pair<std::string, std::string>> unknown;
   bool operator==(const member_record&) const = default;

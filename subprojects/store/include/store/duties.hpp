@@ -39,6 +39,7 @@ inline constexpr std::array part_table{
     part_row{part::boot_listener, "boot-listener", false, {duty::serve_files}},
     part_row{part::etcd_listener, "etcd-listener", false, {duty::run_services}},
     part_row{part::clock, "clock", false, api_duties},
+    part_row{part::capacity, "capacity", false, {duty::store_writes}},
 };
 static_assert(std::ranges::all_of(part_table, [](const part_row& row) {
   return &row == &part_table.at(static_cast<std::size_t>(row.id));

@@ -85,7 +85,8 @@ enum class part : std::uint8_t {
   etcd,     ///< exists only with --etcd-port or --etcd-local
   boot_listener,
   etcd_listener,
-  clock, ///< the time of day, which is faulty while it is far from the majority's
+  clock,    ///< the time of day, which is faulty while it is far from the majority's
+  capacity, ///< memory and disk, which are faulty while they cannot hold the stored data
 };
 using part_set = enum_set<part>;
 

@@ -22,6 +22,8 @@
 //   u32   unstable, only with flag 6
 //   u32   services: defined, single and running (service_counts), only with flag 7
 //   u64   capacity: memory and disk, only if known
+//   u64   stored: data, history and index, and
+//   u64   wants_snapshot_after, only after a capacity and from release 0.6.0 on
 //
 // A later version may add bytes behind these; they are skipped. The codec is pure and fuzzed.
 // Requirements: C-22.
@@ -80,6 +82,8 @@ struct member_digest {
   part_set unstable;         ///< parts that work now, but were faulty or crashed repeatedly just before
   std::optional<service_counts> services{}; ///< nothing from releases before 0.4.0
   space::capacity capacity{};
+  space::usage stored{};
+  std::uint64_t wants_snapshot_after = 0; ///< it can return only by a snapshot with a higher index; 0: it needs none
   bool operator==(const member_digest&) const = default;
 
   /// `faults`, or what the other fields say about them.

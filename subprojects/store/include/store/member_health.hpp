@@ -195,8 +195,11 @@ struct peer_health {
   // From its summary, which may have come through other members. `bulk` of its links is not known.
   std::optional<std::vector<link_health>> links{};
   std::optional<std::string> active_id{};
+  std::optional<std::uint64_t> memory_budget{}; ///< see space::capacity
+  std::optional<std::uint64_t> log_disk{};
   static void fields(auto& self, auto&& map) {
     map("ConsensusID", self.consensus_id, "Name", self.name, "ApiUrl", self.api_url);
+    map("MemoryBudget", self.memory_budget, "LogDisk", self.log_disk);
     map("Observer", self.observer, "Votes", self.votes, "WithoutConsole", self.without_console);
     map("Version", self.version, "Silent", self.silent, "ClockOffsetUs", self.clock_offset_us);
     map("ClockErrorUs", self.clock_error_us, "Holding", self.holding, "SyncP99Us", self.sync_p99_us);

@@ -46,6 +46,7 @@ public:
   [[nodiscard]] msg::revision last_change(std::string_view prefix) const override;
   [[nodiscard]] std::uint64_t applied_index() const override;
   [[nodiscard]] std::uint64_t lineage() const override { return state_.lineage; }
+  [[nodiscard]] std::uint64_t bytes_added() const override { return state_.bytes_added; }
   [[nodiscard]] msg::state_digest digest() const override { return state_.digest; }
   [[nodiscard]] msg::store_usage usage() const override;
   void scan_changes(const msg::object_view* before, std::string_view prefix,

@@ -74,6 +74,9 @@ public:
   /// Views with the same lineage come from one sequence of entries, so equal revisions mean equal objects. It changes when a
   /// store is loaded, because a restore uses revisions again. 0: nothing derived from this view may be cached.
   [[nodiscard]] virtual std::uint64_t lineage() const { return 0; }
+
+  /// The memory of all records that were ever put in this lineage. Keeping an older view costs at most the difference.
+  [[nodiscard]] virtual std::uint64_t bytes_added() const { return 0; }
 };
 using view_ptr = std::shared_ptr<const object_view>;
 

@@ -71,6 +71,7 @@ struct store_state {
   std::uint64_t lineage = 0;    ///< see object_view::lineage(); not replicated
   std::uint64_t memory = 0;     ///< the sum over `prefixes`
   std::uint64_t text_bytes = 0; ///< of all keys and objects; derived
+  std::uint64_t bytes_added = 0; ///< see object_view::bytes_added(); not replicated
 
   [[nodiscard]] const prefix_table* find_prefix(std::string_view prefix) const {
     return prefixes.find(prefix);

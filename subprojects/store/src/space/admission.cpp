@@ -84,7 +84,7 @@ std::uint64_t net_growth(const msg::transaction& tx, const replay::store_state& 
 }
 
 std::string refusal_of(const msg::transaction& tx, const replay::store_state& state, std::uint64_t data,
-                       capacity binding) {
+                       const cluster_limit& binding) {
   const auto effect = effect_of(tx, state);
   if (is_exempt(tx, effect))
     return {};
@@ -94,7 +94,7 @@ std::string refusal_of(const msg::transaction& tx, const replay::store_state& st
   if (effect.memory <= small_write && effect.creates && touches(tx, {msg::key_lifetimes_prefix}) &&
       (locks == nullptr || locks->objects.size() < guaranteed_locks))
     return {};
-  const auto limit = data_limit(binding);
+  const auto limit = data_limit(binding.room);
   const bool keeps_alive =
       effect.memory <= small_write && (!effect.creates || touches(tx, {msg::key_lifetimes_prefix}));
   const auto after = data + effect.memory;
@@ -109,10 +109,11 @@ std::string refusal_of(const msg::transaction& tx, const replay::store_state& st
   if (!exceeds_share && !exceeds_limit)
     return {};
   return fmt::format(
-      "no space for {} more bytes: stored data takes {} of the {} that {} allows{}. Deleting still works; "
+      "no space for {} more bytes: stored data takes {} of the {} that {} allows{}{}. Deleting still works; "
       "`holdfast status` shows what uses the space",
       effect.memory, size_text(data), size_text(limit),
-      limit == binding.memory ? "--memory-budget" : "the disk of the log",
+      limit == binding.room.memory ? "--memory-budget" : "the disk of the log",
+      binding.set_by.empty() ? "" : " on " + binding.set_by,
       exceeds_limit ? ""
                     : ", and machine and discovery tokens may fill only 90 % of that, or 50 % with machines");
 }

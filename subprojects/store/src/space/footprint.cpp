@@ -36,6 +36,7 @@ void count_record(replay::store_state& state, std::uint64_t& table_memory, std::
   const auto bytes = memory_of(key, added);
   table_memory += bytes;
   state.memory += bytes;
+  state.bytes_added += bytes;
   state.text_bytes += key.size() + added.json.size();
 }
 

@@ -11,22 +11,26 @@ namespace {
 constexpr std::uint64_t disk_floor = 20 * mib;
 /// Three snapshots, and as much as two more for logs and history.
 constexpr std::uint64_t disk_factor = 5;
-
-capacity known_or(capacity told, capacity assumed) {
-  return {told.memory != 0 ? std::min(told.memory, unlimited) : assumed.memory,
-          told.disk != 0 ? std::min(told.disk, unlimited) : assumed.disk};
-}
-
-capacity smaller_of(capacity one, capacity other) {
-  return {std::min(one.memory, other.memory), std::min(one.disk, other.disk)};
-}
+constexpr std::uint64_t idle_process = 64 * mib;
 
 } // namespace
 
 // One third for the data, one for its second copy, and one for requests.
 std::uint64_t default_memory_budget(std::uint64_t usable) {
-  constexpr std::uint64_t idle_process = 64 * mib;
   return std::clamp(saturating_sub(usable, idle_process) / 3, 8 * mib, unlimited);
+}
+
+std::uint64_t memory_ceiling(std::uint64_t usable) {
+  return default_memory_budget(usable) / 2 * 3;
+}
+
+std::uint64_t memory_needed(std::uint64_t data) {
+  return idle_process + 2 * data;
+}
+
+// A fifth more keeps the data above the 80 % at which the warning begins.
+std::uint64_t automatic_budget(std::uint64_t usable, std::uint64_t inherited) {
+  return std::clamp(inherited + inherited / 5, default_memory_budget(usable), memory_ceiling(usable));
 }
 
 std::uint64_t data_limit(capacity of) {
@@ -44,30 +48,6 @@ std::uint64_t log_allowance(std::uint64_t disk, std::uint64_t snapshot) {
 
 std::uint64_t history_allowance(std::uint64_t limit, std::uint64_t data) {
   return std::max({saturating_sub(limit, data) / 3, limit / 16, mib});
-}
-
-plan make_plan(capacity own, const std::vector<peer>& peers, std::size_t quorum, std::uint64_t data) {
-  plan out;
-  own = known_or(own, out.binding);
-  std::vector<capacity> voters;
-  const auto take = [&](peer_role role, capacity has) {
-    if (role == peer_role::voter)
-      voters.push_back(has);
-    // A standby with a full disk only leaves the stream, but one without memory could never start again.
-    if (role == peer_role::standby)
-      out.binding.memory = std::min(out.binding.memory, has.memory);
-    // Reclaiming for a member that is far too small would slow the others and not save it.
-    if (data_limit(has) >= data / 2 && data_limit(has) > 0)
-      out.smallest = smaller_of(out.smallest, has);
-  };
-  take(peer_role::voter, own);
-  for (const auto& one : peers)
-    take(one.role, known_or(one.has, own));
-  std::ranges::stable_sort(voters, std::greater{}, data_limit);
-  for (std::size_t at = 0; at < std::min(quorum, voters.size()); ++at)
-    out.binding = smaller_of(out.binding, voters[at]);
-  out.smallest = smaller_of(out.smallest, out.binding);
-  return out;
 }
 
 stage stage_of(std::uint64_t data, std::uint64_t limit, bool reclaims) {

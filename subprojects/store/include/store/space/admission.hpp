@@ -1,7 +1,7 @@
 // Whether a write fits. The active member decides before it proposes; applying never depends on capacity. Pure.
 #pragma once
 
-#include "store/space/policy.hpp"
+#include "store/space/members.hpp"
 #include "store/store_state.hpp"
 
 namespace holdfast::space {
@@ -13,6 +13,6 @@ namespace holdfast::space {
 
 /// Why it is refused, for its client; empty if it is admitted. `data` includes writes that are not applied yet.
 [[nodiscard]] std::string refusal_of(const msg::transaction& tx, const replay::store_state& state,
-                                     std::uint64_t data, capacity binding);
+                                     std::uint64_t data, const cluster_limit& binding);
 
 } // namespace holdfast::space

@@ -13,6 +13,14 @@ struct capacity {
   bool operator==(const capacity&) const = default;
 };
 
+/// What a member stores at a log index, in bytes of memory. A member that has fallen behind learns it from the others.
+struct usage {
+  std::uint64_t data = 0;
+  std::uint64_t history = 0;
+  std::uint64_t index = 0;
+  bool operator==(const usage&) const = default;
+};
+
 class tracker;
 /// Null in a configuration: space is not limited.
 using tracker_ptr = std::shared_ptr<tracker>;

@@ -7,7 +7,6 @@
 #include "store/space/capacity.hpp"
 
 #include <string_view>
-#include <vector>
 
 namespace holdfast::space {
 
@@ -21,6 +20,12 @@ inline constexpr std::uint64_t unlimited = std::uint64_t{1} << 56U;
 
 /// For a process that may use that much memory.
 [[nodiscard]] std::uint64_t default_memory_budget(std::uint64_t usable);
+/// The most data with which such a process can still write a snapshot. It leaves nothing for requests.
+[[nodiscard]] std::uint64_t memory_ceiling(std::uint64_t usable);
+/// The usable memory whose ceiling is that much data.
+[[nodiscard]] std::uint64_t memory_needed(std::uint64_t data);
+/// The default budget, raised as far as memory allows for `inherited` data that was stored under another limit.
+[[nodiscard]] std::uint64_t automatic_budget(std::uint64_t usable, std::uint64_t inherited);
 /// The most data that fits.
 [[nodiscard]] std::uint64_t data_limit(capacity of);
 /// The capacity::disk for that much data.
@@ -33,22 +38,6 @@ inline constexpr std::uint64_t unlimited = std::uint64_t{1} << 56U;
 [[nodiscard]] constexpr std::uint64_t with_reserve(std::uint64_t limit) {
   return limit + limit / 20;
 }
-
-enum class peer_role : std::uint8_t { voter, standby, observer };
-
-struct peer {
-  peer_role role = peer_role::observer;
-  capacity has;
-};
-
-struct plan {
-  capacity binding{unlimited, unlimited};  ///< growth beyond it is refused
-  capacity smallest{unlimited, unlimited}; ///< log and history are kept within it
-};
-
-/// `peers` are those that respond. `quorum` counts voters, and this member is taken for one.
-[[nodiscard]] plan make_plan(capacity own, const std::vector<peer>& peers, std::size_t quorum,
-                             std::uint64_t data);
 
 enum class stage : std::uint8_t { enough, reclaim, warn, refuse };
 /// `reclaims`: the log or the history is kept shorter than the settings allow.
