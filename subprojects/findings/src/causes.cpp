@@ -24,6 +24,10 @@ struct implication {
 
 /// The first row that applies decides. A rule is a cause only in rows below those in which it is a consequence.
 constexpr implication implications[] = {
+    {"member-too-small", "space-low", extent::member},
+    {"member-too-small", "disk-full", extent::member},
+    {"member-too-small", "member-stalled", extent::member},
+    {"member-too-small", "follower-behind", extent::member},
     {"slow-disk", "member-stalled", extent::member},
     {"slow-disk", "follower-behind", extent::member},
     {"slow-disk", "address-not-held", extent::member},

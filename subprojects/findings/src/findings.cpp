@@ -369,7 +369,8 @@ private:
   }
 
   void look_at_progress(const examined_member& member) {
-    if (leader_ == nullptr || member.health.consensus.disk_full || lag_is_explained(member))
+    if (leader_ == nullptr || member.health.able.is_faulty(msg::part::log_space) || member.health.consensus.disk_full ||
+        lag_is_explained(member))
       return;
     for (const auto& row : leader_->health.consensus.progress) {
       const bool runs = row.reconnects || (member.error.empty() && !member.second_hand);

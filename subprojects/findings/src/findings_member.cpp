@@ -219,6 +219,8 @@ private:
         continue; // a finding of the whole cluster
       if (event.starts_with("backup_timer_") || event.starts_with("backup_job_"))
         continue; // see examine_backups()
+      if (event == "snapshot_failed" && health_.able.is_faulty(msg::part::capacity))
+        continue; // see examine_space()
       if (event == "clock_skew")
         continue; // see examine_clocks()
       if (event == "daemon_crashed")

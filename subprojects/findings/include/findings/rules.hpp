@@ -81,6 +81,7 @@ inline constexpr rule rule_table[] = {
     {"slow-disk", a_while, an_election},
     {"disk-full", at_once, an_election},
     {"space-low", at_once, a_moment},
+    {"member-too-small", at_once, a_moment},
     {"old-backups"},
     {"loop-late", an_election, a_while},
     {"clock-skew", an_election, an_election},
