@@ -2,9 +2,11 @@
 
 #include "actors/audit/trail.hpp"
 #include "actors/etcd/primary_parts.hpp"
+#include "actors/runtime/shared/space_tracker.hpp"
 #include "actors/serving/metered_work.hpp"
 #include "actors/serving/wait_for_room.hpp"
 #include "crypto/random.hpp"
+#include "etcd/versions.hpp"
 #include "util/log_line.hpp"
 
 #include <cstring>
@@ -67,31 +69,74 @@ runtime::task context::compute(const std::string& user, const std::function<void
   }
 }
 
+std::function<std::size_t()> context::lone_response_for(const std::string& user,
+                                                        std::optional<share>& place) const {
+  return [this, &user, &place]() -> std::size_t {
+    // Building takes its size for the message, and up to twice that for the encoding.
+    const auto most =
+        std::min<std::size_t>(limits::lone_response, parts.tracker ? parts.tracker->spare_memory() / 4 : 0);
+    if (most > msg::budgets().etcd_response && !place &&
+        !place.emplace(loops->budgets.lone_response, user).resize(1)) {
+      place.reset();
+      status busy(errors::out_of_memory);
+      busy.kind = error_kind::memory_taken;
+      throw status(busy);
+    }
+    return most;
+  };
+}
+
 boost::asio::awaitable<std::optional<share>>
-context::compute_response(const rpc& call, const std::function<std::size_t()>& build,
-                          const std::function<void()>& discard, std::chrono::milliseconds patience) {
-  std::size_t size = 0;
-  const std::function<void()> work = [&] { size = build(); };
-  co_await compute(call.user(), work, &call);
-  std::optional<share> memory(std::in_place);
-  if (size <= msg::budgets().etcd_uncounted ||
-      memory.emplace(loops->budgets.responses, call.user()).resize(size))
-    co_return memory;
-  discard(); // a call that waits holds no response
-  const bool fits = co_await serving::wait_for_room(*memory, size, patience);
-  if (fits)
+context::compute_response(const rpc& call, const response_steps& steps, std::chrono::milliseconds patience) {
+  std::optional<share> lone;
+  std::optional<share> memory;
+  const auto extend = lone_response_for(call.user(), lone);
+  std::optional<std::size_t> size; // nothing: it needs the place of the lone response
+  const std::function<void()> work = [&] {
+    const response_extension extension(extend);
+    try {
+      size = steps.build();
+    } catch (const status& error) {
+      if (error.kind != error_kind::memory_taken)
+        throw;
+      size.reset();
+    }
+  };
+  for (const auto deadline = runtime::clock::now() + patience;;) {
     co_await compute(call.user(), work, &call);
-  else
-    memory.reset();
-  co_return memory;
+    if (lone)
+      co_return lone;
+    if (size && *size <= msg::budgets().etcd_uncounted)
+      co_return share();
+    if (!memory)
+      memory.emplace(loops->budgets.responses, call.user());
+    if (size && memory->resize(*size))
+      co_return memory;
+    steps.discard();
+    const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - runtime::clock::now());
+    if (left.count() <= 0)
+      co_return std::nullopt;
+    auto& awaited = size ? *memory : lone.emplace(loops->budgets.lone_response, call.user());
+    const bool fits = co_await serving::wait_for_room(awaited, size.value_or(1), left);
+    if (!fits)
+      co_return std::nullopt;
+    if (steps.prepare)
+      co_await steps.prepare();
+  }
 }
 
 boost::asio::awaitable<bool> context::send_read(rpc& call, const std::function<std::string()>& read,
-                                                std::chrono::milliseconds patience) {
+                                                std::chrono::milliseconds patience, read_source* from) {
   std::string bytes;
-  const std::function<std::size_t()> build = [&] { return (bytes = read()).size(); };
-  const std::function<void()> discard = [&bytes] { std::string().swap(bytes); };
-  auto memory = co_await compute_response(call, build, discard, patience);
+  response_steps steps{[&] { return (bytes = read()).size(); },
+                       [&] {
+                         std::string().swap(bytes);
+                         if (from != nullptr)
+                           from->state.reset();
+                       }};
+  if (from != nullptr)
+    steps.prepare = [from] { return from->renew(); };
+  auto memory = co_await compute_response(call, steps, patience);
   if (memory && !bytes.empty())
     call.send(std::move(bytes), std::move(*memory));
   co_return memory.has_value();

@@ -20,6 +20,14 @@ inline const api::work_terms urgent_work{.unlimited = true, .foreground = true};
 
 struct lock_queue;
 
+/// The state that a read uses, and how to get a later one that serves it as well.
+struct read_source {
+  state_ptr state;
+  std::function<boost::asio::awaitable<state_ptr>()> read;
+
+  runtime::task renew() { state = co_await read(); }
+};
+
 struct context {
   context(etcd_parts from, std::shared_ptr<loop_set> all, task_starter starter)
       : parts(std::move(from)), loops(std::move(all)), start_task(std::move(starter)),
@@ -32,15 +40,23 @@ struct context {
   /// As compute_on(). `reader` is the call if the work is for a read or a watch, which no write waits for.
   runtime::task compute(const std::string& user, const std::function<void()>& work,
                         const rpc* reader = nullptr);
-  /// Computes a response, and takes the memory that `build` returns. While the user has none, it calls `discard`,
-  /// waits, and builds the same again. Nothing if there was none within `patience`.
-  boost::asio::awaitable<std::optional<share>> compute_response(const rpc& call,
-                                                                const std::function<std::size_t()>& build,
-                                                                const std::function<void()>& discard,
+  /// For response_extension. It takes the one place for a response above the usual limit into `place`.
+  [[nodiscard]] std::function<std::size_t()> lone_response_for(const std::string& user,
+                                                               std::optional<share>& place) const;
+
+  struct response_steps {
+    std::function<std::size_t()> build; ///< returns the memory that the response takes
+    std::function<void()> discard; ///< a call that waits must hold neither a response nor a view of the store
+    std::function<runtime::task()> prepare{}; ///< before it is built again
+  };
+  /// Computes a response and takes its memory. While the user has none, it waits and builds again. Nothing if there was none
+  /// within `patience`.
+  boost::asio::awaitable<std::optional<share>> compute_response(const rpc& call, const response_steps& steps,
                                                                 std::chrono::milliseconds patience);
-  /// Sends what `read` returns, unless that is empty. False if compute_response() has found no memory.
+  /// Sends what `read` returns, unless that is empty. False if compute_response() has found no memory. `from`, unless null,
+  /// is what `read` uses.
   boost::asio::awaitable<bool> send_read(rpc& call, const std::function<std::string()>& read,
-                                         std::chrono::milliseconds patience);
+                                         std::chrono::milliseconds patience, read_source* from = nullptr);
 
   /// A call for the active member in the name of that client, without its request.
   [[nodiscard]] call_ptr make_call(const rpc_ptr& client, encoding response) const;

@@ -38,6 +38,7 @@ struct client_budgets {
   /// A large request waits for room here before it is read. The other half of `requests` is for what arrives unasked.
   net::byte_budget announced{buffers.each / 2, buffers.all / 2};
   net::byte_budget responses{buffers.each, buffers.all};
+  net::byte_budget lone_response{1, 1}; ///< see limits::lone_response
 
   /// Throws status.
   [[nodiscard]] share reserve_response(const std::string& user, std::size_t bytes) {

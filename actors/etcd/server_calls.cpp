@@ -149,22 +149,23 @@ runtime::task server::serve_keyspace(const rpc_ptr& call) {
 
 runtime::task server::serve_read(const rpc_ptr& call, const pb::Request& request, request_class kind) {
   const auto consistency = consistency_for(kind);
-  auto reading = consistency == msg::consistency::linear && shared_.role.is_paired()
-                     ? shared_.read_current(call, range_of(request.range()))
-                     : shared_.source.read(consistency);
-  auto state = co_await std::move(reading);
-  if (request.has_range()) {
-    auto sending = send_range(shared_, *call, std::exchange(state, nullptr), request.range());
-    co_return co_await std::move(sending);
-  }
-  const auto who = shared_.accounts.identify(*state, call->credentials);
+  read_source source;
+  source.read = [&] {
+    return consistency == msg::consistency::linear && shared_.role.is_paired()
+               ? shared_.read_current(call, range_of(request.range()))
+               : shared_.source.read(consistency);
+  };
+  source.state = co_await source.read();
+  if (request.has_range())
+    co_return co_await send_range(shared_, *call, source, request.range());
+  const auto who = shared_.accounts.identify(*source.state, call->credentials);
   const caller from{*who, shared_.role.member_id()};
   const auto how = call->headers.how;
   const std::function<std::string()> read = [&] {
-    auto keys = state->keys;
+    auto keys = source.state->keys;
     return encode(*execute(keys, request, from), how, false);
   };
-  const bool sent = co_await shared_.send_read(*call, read, call_patience);
+  const bool sent = co_await shared_.send_read(*call, read, call_patience, &source);
   if (!sent)
     throw status(errors::overloaded);
 }

@@ -14,8 +14,8 @@ constexpr auto stream_turn = 500us;
 constexpr auto check_interval =
     500ms; ///< of the leader, the token's lifetime and the memory for a large response
 constexpr auto progress_interval = 5s;
-/// A large deletion is compacted at once, while its watchers still take turns with the memory for its events.
-constexpr auto view_lifetime = 30s;
+/// How long a watch waits for the memory of one response above the usual limit, before it is cancelled.
+constexpr auto memory_patience = 30s;
 
 } // namespace
 
@@ -26,7 +26,10 @@ public:
         watches_(service.index_, shared_.role.member_id(), [&call] { call.wake(); }),
         watch_share_(shared_.loops->budgets.watches, who_->name()),
         entry_(service.streams_.insert(service.streams_.end(), &call)) {}
-  ~stream() { service_.streams_.erase(entry_); }
+  ~stream() {
+    release_state();
+    service_.streams_.erase(entry_);
+  }
   stream(const stream&) = delete;
   stream& operator=(const stream&) = delete;
 
@@ -38,12 +41,13 @@ public:
       check_conditions();
       bool worked = false;
       if (!call_.is_congested()) {
-        worked = co_await take_request();
+        if (!watches_.is_between_fragments())
+          worked = co_await take_request();
         const bool sent = co_await send_events();
         worked = worked || sent;
       }
       const auto now = runtime::clock::now();
-      if (!call_.is_congested())
+      if (!call_.is_congested() && !watches_.is_between_fragments())
         send_progress(now);
       if (worked && now - turn_began < stream_turn)
         continue;
@@ -92,6 +96,11 @@ public:
     co_return revision;
   }
 
+  void release_state() {
+    if (const auto kept = std::exchange(kept_, {}); kept.state)
+      service_.kept_.erase(kept.entry);
+  }
+
 private:
   void send(const pb::WatchResponse& response) { call_.send(encode(response, call_.headers.how, true)); }
   void count_watches() { static_cast<void>(watch_share_.resize(watches_.weight())); }
@@ -121,8 +130,12 @@ private:
       } catch (const status&) { // a client whose password still works logs in again and resumes
         throw status(code::unavailable, "the credentials of this stream have been revoked");
       }
-      for (const auto& response : watches_.reauthorize(state->keys, *who_))
+      const bool is_incomplete = watches_.is_between_fragments();
+      for (const auto& response : watches_.reauthorize(state->keys, *who_)) {
+        if (is_incomplete) // the client would drop the earlier fragments of another watch
+          throw status(code::unavailable, "the permissions of this stream have changed");
         send(response);
+      }
       count_watches();
     }
     return state;
@@ -156,32 +169,43 @@ private:
     co_return true;
   }
 
+  /// A large deletion is compacted at once, while its watchers still read it or wait for memory. So they keep their state
+  /// meanwhile, unless release_states() takes it.
   awaitable<bool> send_events() {
     auto newest = authorized_state();
     const auto* next = watches_.next_behind();
-    auto from = std::exchange(waiting_, {});
+    if (next == nullptr || kept_.limit < next->next)
+      release_state();
     if (next == nullptr)
       co_return false;
+    if (!kept_.state)
+      kept_ = {newest, service_.index_.revision(),
+               service_.kept_.emplace(newest->keys.view().bytes_added(), this)};
+    newest.reset();
     event_batch batch;
-    if (const auto now = runtime::clock::now();
-        now >= from.until || from.state->keys.head.cluster_id != next->cluster_id)
-      from = {std::move(newest), service_.index_.revision(), now + view_lifetime};
     const auto member_id = shared_.role.member_id();
-    const std::function<std::string()> read = [&] {
-      batch = read_events(from.state->keys, *next, from.limit, member_id, &shared_.loops->history);
-      std::string bytes;
-      for (auto& response : batch.responses) // advance() needs only their number
-        bytes += encode(std::exchange(response, {}), call_.headers.how, true);
-      return bytes;
+    const bool is_overdue = waiting_since_ && runtime::clock::now() - *waiting_since_ > memory_patience;
+    const std::function<std::string()> read = [&, from = kept_] {
+      try {
+        batch = read_events(from.state->keys, *next, from.limit, member_id, &shared_.loops->history);
+      } catch (const status& error) {
+        if (error.kind != error_kind::memory_taken || !is_overdue)
+          throw;
+        batch = skip_revision(from.state->keys, *next, next->next, member_id);
+      }
+      // advance() needs only their number.
+      return batch.responses.empty()
+                 ? ""
+                 : encode(std::exchange(batch.responses.front(), {}), call_.headers.how, true);
     };
     const bool sent = co_await shared_.send_read(call_, read, check_interval);
-    if (!sent) {
-      waiting_ = std::move(from);
-      co_return true;
-    }
-    watches_.advance(batch);
-    if (batch.cancelled)
+    waiting_since_ = sent ? std::nullopt : std::optional(waiting_since_.value_or(runtime::clock::now()));
+    if (sent)
+      watches_.advance(batch);
+    if (sent && batch.cancelled)
       count_watches();
+    if (watches_.next_behind() == nullptr)
+      release_state();
     co_return true;
   }
 
@@ -201,12 +225,13 @@ private:
       send(response);
   }
 
-  struct event_source {
+  struct kept_state {
     state_ptr state;
     std::int64_t limit = 0;
-    runtime::clock::time_point until;
+    std::multimap<std::uint64_t, stream*>::iterator entry;
   };
-  event_source waiting_; ///< of a response that waits for memory
+  kept_state kept_;
+  std::optional<runtime::clock::time_point> waiting_since_; ///< for the memory of a response
   watch_service& service_;
   context& shared_;
   rpc& call_;
@@ -229,8 +254,18 @@ awaitable<bool> watch_service::refresh() {
     state = state_;
   if (state_ && state_->accounts != state->accounts)
     std::ranges::for_each(streams_, &rpc::wake);
+  while (!kept_.empty() && state_->keys.history() != state->keys.history())
+    kept_.begin()->second->release_state();
   state_ = std::move(state);
+  release_states();
   co_return index_.advance(state_->keys, indexed_events_per_turn);
+}
+
+// Together, the states that stay keep no more memory than was added since the oldest.
+void watch_service::release_states() {
+  const auto added = state_->keys.view().bytes_added();
+  while (!kept_.empty() && added > kept_.begin()->first + msg::budgets().etcd_buffers.all)
+    kept_.begin()->second->release_state();
 }
 
 runtime::task watch_service::follow_store() {

@@ -22,12 +22,15 @@ public:
 
 private:
   class stream;
+  void release_states();
   /// Brings state_ up to date, and moves the index by one step. True if that has arrived. Throws status.
   boost::asio::awaitable<bool> refresh();
 
   context& shared_;
   watch_index index_;
   state_ptr state_; ///< at or after the index's revision; null without streams
+  /// The older states that streams read from, by object_view::bytes_added(). Each stream erases its own.
+  std::multimap<std::uint64_t, stream*> kept_;
   std::list<rpc*> streams_;
 };
 

@@ -6,6 +6,6 @@
 namespace holdfast::etcd {
 
 /// Throws status.
-runtime::task send_range(context& shared, rpc& call, state_ptr state, const pb::RangeRequest& request);
+runtime::task send_range(context& shared, rpc& call, read_source& source, const pb::RangeRequest& request);
 
 } // namespace holdfast::etcd

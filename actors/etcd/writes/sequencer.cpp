@@ -226,7 +226,10 @@ runtime::task sequencer::evaluate(const store_state& state, keyspace& keys, queu
     keys.origin.via = member_of_entry(call, shared_.role.routing());
     keys.origin.at_ms = request.has_import_step() ? 0 : msg::wall_ms();
     call.result.Clear();
+    std::optional<share> lone;
+    const auto extend = shared_.lone_response_for(who->name(), lone);
     const std::function<void()> work = [&] {
+      const response_extension extension(extend);
       keys.roll_back(before);
       const auto response = execute(keys, request, from);
       if (audit::records_writes())
@@ -236,7 +239,8 @@ runtime::task sequencer::evaluate(const store_state& state, keyspace& keys, queu
     };
     co_await compute_on(worker, urgent_work, sequencer_name, work);
     call.response_memory =
-        shared_.loops->budgets.reserve_response(who->name(), call.result.response().size());
+        lone ? std::move(*lone)
+             : shared_.loops->budgets.reserve_response(who->name(), call.result.response().size());
   } catch (const status& error) {
     keys.roll_back(before);
     call.set_error(error);

@@ -65,6 +65,7 @@ range_encoder::range_encoder(range_result result, pb::ResponseHeader header, opt
     : result_(std::move(result)), header_(std::move(header)), options_(wanted) {
   field_writer measure;
   for (auto& one : result_.found) {
+    kept_bytes_ += one.cost();
     if (options_.keys_only)
       one.value = {};
     measure.key(one);
@@ -73,21 +74,44 @@ range_encoder::range_encoder(range_result result, pb::ResponseHeader header, opt
   if (options_.how == encoding::grpc && !options_.streamed && bytes_ > INT32_MAX - limits::kib)
     throw status(code::resource_exhausted,
                  "the response would exceed gRPC's 2 GiB: ask for fewer keys at a time, or use RangeStream");
+  if (kept_bytes_ <= options_.kept_bytes)
+    return;
+  positions_.reserve(result_.found.size());
+  for (const auto& one : std::exchange(result_.found, {}))
+    positions_.push_back(one.at);
+  kept_bytes_ = 0;
 }
 
-range_encoder::piece range_encoder::piece_at(std::size_t first) const {
+key_version range_encoder::version_in(const keyspace& keys, std::size_t at) const {
+  if (positions_.empty())
+    return result_.found[at];
+  msg::work_meter::spend(8);
+  auto record = keys.head.cluster_id == header_.cluster_id()
+                    ? keys.get(table::history, encode_position(positions_[at]))
+                    : nullptr;
+  if (!record)
+    throw status(errors::compacted);
+  auto out = decode_version(positions_[at], std::move(record));
+  if (options_.keys_only)
+    out.value = {};
+  return out;
+}
+
+range_encoder::piece range_encoder::piece_at(std::size_t first, const keyspace& keys) const {
   constexpr std::size_t usual_bytes = 256 * limits::kib;
+  const auto count = result_.found.size() + positions_.size();
   field_writer measure;
-  auto end = first;
-  while (end < result_.found.size() && measure.size < usual_bytes)
-    measure.key(result_.found[end++]);
+  std::vector<key_version> some;
+  while (first + some.size() < count && measure.size < usual_bytes)
+    measure.key(some.emplace_back(version_in(keys, first + some.size())));
   msg::work_meter::spend(measure.size / 64);
-  return {options_.how == encoding::json ? json_piece(first, end) : protobuf_piece(first, end, measure.size),
-          end < result_.found.size() ? std::optional(end) : std::nullopt};
+  const bool last = first + some.size() == count;
+  return {options_.how == encoding::json ? json_piece(some, first == 0, last)
+                                         : protobuf_piece(some, first == 0, last, measure.size),
+          last ? std::nullopt : std::optional(first + some.size())};
 }
 
-std::string range_encoder::protobuf_piece(std::size_t first, std::size_t end, std::size_t size) const {
-  const bool last = end == result_.found.size();
+std::string range_encoder::protobuf_piece(versions some, bool first, bool last, std::size_t size) const {
   std::string before; // the keys
   std::string after;
   if (last || !options_.streamed) {
@@ -97,7 +121,7 @@ std::string range_encoder::protobuf_piece(std::size_t first, std::size_t end, st
   }
   std::string out;
   out.reserve(size + before.size() + after.size() + 16);
-  if (first == 0 || options_.streamed) {
+  if (first || options_.streamed) {
     const auto length = before.size() + (options_.streamed ? size : bytes_) + after.size();
     std::string wrapper;
     if (options_.streamed)
@@ -106,27 +130,26 @@ std::string range_encoder::protobuf_piece(std::size_t first, std::size_t end, st
       out.push_back(static_cast<char>(std::uint64_t{wrapper.size() + length} >> shift));
     out.append(wrapper).append(before);
   }
-  for (auto at = first; at < end; ++at)
-    field_writer{&out}.key(result_.found[at]);
+  for (const auto& one : some)
+    field_writer{&out}.key(one);
   if (last)
     out += after;
   return out;
 }
 
-std::string range_encoder::json_piece(std::size_t first, std::size_t end) const {
-  const bool last = end == result_.found.size();
+std::string range_encoder::json_piece(versions some, bool first, bool last) const {
   pb::RangeResponse part;
-  if (first == 0)
+  if (first)
     *part.mutable_header() = header_;
-  for (auto at = first; at < end; ++at)
-    response_writer().copy(result_.found[at], *part.add_kvs());
+  for (const auto& one : some)
+    response_writer().copy(one, *part.add_kvs());
   part.set_more(last && result_.more);
   part.set_count(last ? result_.count : 0);
   auto out = encode(part, encoding::json, false);
   // Fields are in the order of their numbers, and only the list of keys has brackets.
   if (!last)
     out.erase(out.rfind(']'));
-  if (first != 0)
+  if (!first)
     out.erase(0, out.find('[')).front() = ',';
   return out;
 }

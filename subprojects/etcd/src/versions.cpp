@@ -4,7 +4,6 @@
 #include "etcd/status.hpp"
 #include "store/space/policy.hpp"
 #include "util/json_fields.hpp"
-#include "util/memory_budgets.hpp"
 #include "util/work_meter.hpp"
 
 #include <cassert>
@@ -12,6 +11,8 @@
 namespace holdfast::etcd {
 
 namespace {
+
+thread_local const std::function<std::size_t()>* current_extension = nullptr;
 
 void attach_key(keyspace& keys, std::int64_t id, std::string_view name) {
   const auto key = encode_lease_id(id);
@@ -170,14 +171,27 @@ void revision_writer::append(key_version next) {
   ++next_.ordinal;
 }
 
+response_extension::response_extension(const std::function<std::size_t()>& extend)
+    : outer_(std::exchange(current_extension, &extend)) {}
+
+response_extension::~response_extension() {
+  current_extension = outer_;
+}
+
 void response_writer::copy(const key_version& from, pb::KeyValue& into, bool with_value) {
   constexpr std::size_t overhead = 64;
   const auto size = from.name.size() + (with_value ? from.value.size() : 0) + overhead;
   msg::work_meter::spend(20 + size / 16);
   bytes_ += size;
-  if (const auto most = msg::budgets().etcd_response; bytes_ > most)
-    throw status(code::resource_exhausted, "the response would exceed " + std::to_string(most / limits::mib) +
+  if (bytes_ > most_ && !std::exchange(extended_, true) && current_extension != nullptr)
+    most_ = std::max(most_, (*current_extension)());
+  if (bytes_ > most_) {
+    status error(code::resource_exhausted, "the response would exceed " +
+                                               std::to_string(most_ / limits::mib) +
                                                " MiB: ask for fewer keys at a time");
+    error.kind = error_kind::too_large;
+    throw status(error);
+  }
   into.set_key(from.name.data(), from.name.size());
   into.set_create_revision(from.create_revision);
   into.set_mod_revision(from.mod_revision);

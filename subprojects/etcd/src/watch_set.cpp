@@ -36,7 +36,7 @@ void scan_events(const keyspace& keys, const watch& of, history_index* shared,
   constexpr std::size_t skipped_directly = 64;
   std::size_t skipped = 0;
   std::optional<position> rest;
-  keys.scan(table::history, encode_position({of.next, 0}),
+  keys.scan(table::history, encode_position({of.next, of.ordinal}),
             [&](std::string_view key, const msg::object_ref& record) {
               const auto at = decode_position(key);
               if (of.range().contains(decode_version(at, record).name))
@@ -49,38 +49,33 @@ void scan_events(const keyspace& keys, const watch& of, history_index* shared,
     shared->scan(keys, of.range(), *rest, visit);
 }
 
-/// Returns the first revision that it has not read.
-std::int64_t collect_events(const keyspace& keys, const watch& of, std::int64_t limit, history_index* shared,
-                            std::vector<pb::WatchResponse>& responses) {
-  // `output` points into the events, which keep their addresses only if the vector moves its responses.
-  static_assert(std::is_nothrow_move_constructible_v<pb::WatchResponse>);
+/// Leaves in `out` where to continue, also if it throws.
+void collect_events(const keyspace& keys, const watch& of, std::int64_t limit, history_index* shared,
+                    event_batch& out) {
   response_writer output;
   std::size_t scanned = 0;
-  std::size_t in_earlier_fragments = 0;
-  auto next = std::max(of.next, limit + 1);
-  auto begun = of.next; // this revision is read to its end
+  position next{std::max(of.next, limit + 1), 0};
+  out.next = of.next; // this revision is read to its end
   scan_events(keys, of, shared, [&](position at, const msg::object_ref& record) {
     const bool enough = output.bytes() >= usual_response_bytes || ++scanned > usual_scanned_events;
-    if (at.revision > limit || (enough && at.revision > begun)) {
-      next = std::min(next, at.revision);
+    if (at.revision > limit || (enough && at.revision > out.next)) {
+      next.revision = std::min(next.revision, at.revision);
       return false;
     }
     if (!record)
       return true;
-    begun = at.revision;
     const auto version = decode_version(at, record);
-    if (!(version.is_deletion() ? of.deletions : of.puts))
-      return true;
-    const auto before = previous_for(keys, of, version);
-    const auto size = version.cost() + (before ? before->cost() : 0);
-    if (responses.empty()) {
-      responses.emplace_back();
-    } else if (of.fragment && output.bytes() - in_earlier_fragments + size > limits::request) {
-      in_earlier_fragments = output.bytes();
-      responses.back().set_fragment(true);
-      responses.emplace_back();
+    const bool is_sent = version.is_deletion() ? of.deletions : of.puts;
+    const auto before = is_sent ? previous_for(keys, of, version) : std::nullopt;
+    if (is_sent && of.fragment && output.bytes() > 0 &&
+        output.bytes() + version.cost() + (before ? before->cost() : 0) > limits::request) {
+      next = {at.revision, at.revision == out.next ? at.ordinal : 0};
+      return false;
     }
-    auto& event = *responses.back().add_events();
+    out.next = at.revision;
+    if (!is_sent)
+      return true;
+    auto& event = *(out.responses.empty() ? out.responses.emplace_back() : out.responses.back()).add_events();
     event.set_type(version.is_deletion() ? pb::Event::DELETE : pb::Event::PUT);
     output.copy_later(version, *event.mutable_kv());
     if (before)
@@ -88,7 +83,19 @@ std::int64_t collect_events(const keyspace& keys, const watch& of, std::int64_t 
     return true;
   });
   output.finish();
-  return next;
+  out.next = next.revision;
+  out.ordinal = next.ordinal;
+}
+
+void address(event_batch& batch, const head_record& head, const watch& of, std::uint64_t member_id) {
+  for (auto& response : batch.responses) {
+    set_header(head, member_id, *response.mutable_header());
+    if (!batch.cancelled) // some clients resume after it
+      response.mutable_header()->set_revision(batch.ordinal != 0 ? batch.next : batch.next - 1);
+    response.set_watch_id(of.id);
+    response.set_canceled(batch.cancelled);
+    response.set_fragment(batch.ordinal != 0);
+  }
 }
 
 std::string defect_of(const watch& wanted, const pb::WatchCreateRequest& request, const permissions& who) {
@@ -114,26 +121,33 @@ event_batch read_events(const keyspace& keys, const watch& of, std::int64_t limi
   event_batch out;
   out.cancelled = of.cluster_id != head.cluster_id || of.next < std::max(of.compacted, head.retained);
   if (out.cancelled) {
-    out.responses.emplace_back().set_compact_revision(std::max<std::int64_t>(head.compacted, 1));
+    out.responses.emplace_back().set_compact_revision(
+        std::max<std::int64_t>({head.compacted, of.cluster_id == head.cluster_id ? of.compacted : 0, 1}));
   } else {
     try {
-      out.next = collect_events(keys, of, limit, shared, out.responses);
+      collect_events(keys, of, limit, shared, out);
     } catch (const status& error) {
-      out.cancelled = true;
-      out.responses.assign(1, {});
-      if (error.number == errors::compacted.what)
-        out.responses.back().set_compact_revision(head.compacted);
-      else
-        out.responses.back().set_cancel_reason(error.message);
+      if (error.kind == error_kind::too_large)
+        return skip_revision(keys, of, out.next, member_id);
+      if (error.number != errors::compacted.what)
+        throw;
+      out = {.cancelled = true};
+      out.responses.emplace_back().set_compact_revision(head.compacted);
     }
   }
-  for (auto& response : out.responses) {
-    set_header(head, member_id, *response.mutable_header());
-    if (!out.cancelled) // some clients resume after it
-      response.mutable_header()->set_revision(out.next - 1);
-    response.set_watch_id(of.id);
-    response.set_canceled(out.cancelled);
-  }
+  address(out, head, of, member_id);
+  return out;
+}
+
+// A client that resumes at the compacted revision must get past the large one.
+event_batch skip_revision(const keyspace& keys, const watch& of, std::int64_t skipped,
+                          std::uint64_t member_id) {
+  event_batch out{.cancelled = true};
+  auto& response = out.responses.emplace_back();
+  response.set_compact_revision(skipped + 1);
+  response.set_cancel_reason("holdfast: revision " + std::to_string(skipped) +
+                             " is too large for one response: list the keys again, or watch with fragment");
+  address(out, keys.head, of, member_id);
   return out;
 }
 
@@ -235,10 +249,13 @@ void watch_set::advance(const event_batch& sent) {
   const auto id = behind_.front();
   if (sent.cancelled)
     return erase(id);
-  behind_.pop_front();
   auto& one = watches_.at(id);
   one.next = sent.next;
+  one.ordinal = sent.ordinal;
   one.idle = one.idle && sent.responses.empty();
+  if (one.ordinal != 0)
+    return;
+  behind_.pop_front();
   if (one.next > index_.revision() && one.cluster_id == index_.cluster_id())
     index_.add(one);
   else

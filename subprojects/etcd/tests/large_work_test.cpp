@@ -191,13 +191,58 @@ TEST_CASE("the pieces of a range are the bytes that protobuf writes") {
     const auto whole = space.run<pb::RangeResponse>("range {" + text + "}");
     for (const auto how : {encoding::grpc, encoding::json}) {
       const range_encoder encoder(select_range(space.keys(), request), whole.header(),
-                                  {how, false, request.keys_only()});
+                                  {how, false, request.keys_only(), fields.empty() ? 0 : SIZE_MAX});
       std::string bytes;
       for (range_encoder::piece piece{"", 0}; piece.next; bytes += piece.bytes)
-        piece = encoder.piece_at(*piece.next);
+        piece = encoder.piece_at(*piece.next, space.keys());
       CHECK((bytes == encode(whole, how, false)));
     }
   }
+}
+
+TEST_CASE("a revision arrives in fragments that are built one at a time") {
+  test_keyspace space;
+  for (int number = 0; number < 10; ++number)
+    space.run("put {key: 'k" + std::to_string(number) + "' value: '" + std::string(400'000, 'v') + "'}");
+  space.run("delete_range {key: 'k' range_end: 'l'}");
+  space.run("put {key: 'k0'}");
+  watch wanted;
+  wanted.key = "k";
+  wanted.range_end = "l";
+  wanted.next = 12;
+  wanted.cluster_id = space.head().cluster_id;
+  wanted.prev_kv = wanted.fragment = true;
+  std::vector<std::pair<int, bool>> sent;
+  while (wanted.next <= 13) {
+    const auto batch = read_events(space.keys(), wanted, 13, 1);
+    REQUIRE(batch.responses.size() == 1);
+    sent.emplace_back(batch.responses[0].events_size(), batch.responses[0].fragment());
+    wanted.next = batch.next;
+    wanted.ordinal = batch.ordinal;
+  }
+  CHECK(sent == decltype(sent){{3, true}, {3, true}, {3, true}, {1, false}, {1, false}});
+}
+
+TEST_CASE("while history is removed, only writes that add much of it wait, and a flood only for itself") {
+  test_keyspace space;
+  const auto large = " value: '" + std::string(100'000, 'v') + "'}";
+  space.run("put {key: 'old'" + large);
+  history_throttle throttle;
+  const auto admits = [&](const std::string& user, const std::string& request) {
+    auto batch = space.keys();
+    batch.room.history = limits::mib;
+    const auto before = batch.head;
+    space.add(batch, from_text<pb::Request>(request));
+    return throttle.admits(user, before, batch);
+  };
+  CHECK_FALSE(admits("flood", "put {key: 'old'" + large));
+  int admitted = 0;
+  while (admitted < 100 && admits("flood", "put {key: 'new'" + large))
+    ++admitted;
+  CHECK(admitted == 20);
+  CHECK(admits("flood", "delete_range {key: 'old'}"));
+  CHECK(admits("flood", "lease_grant {TTL: 10}"));
+  CHECK(admits("quiet", "put {key: 'new'" + large));
 }
 
 TEST_CASE("a lease's keys are checked claim by claim") {

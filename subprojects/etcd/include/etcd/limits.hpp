@@ -19,9 +19,11 @@ inline constexpr std::int64_t longest_ttl_s = 9'000'000'000;
 
 inline constexpr std::size_t json_body = 3 * mib;  ///< holds the largest request in base64
 inline constexpr std::size_t response = 512 * mib; ///< it is built in memory
-inline constexpr std::size_t key_name = 32 * kib;  ///< with a lease ID, it is a key of the store
-inline constexpr int txn_depth = 32;               ///< transactions are evaluated by recursion
-inline constexpr int txn_total = 4096;             ///< operations and compares on all levels
+inline constexpr std::size_t lone_response =
+    128 * mib;                                    ///< one at a time on a small host, as far as memory is free
+inline constexpr std::size_t key_name = 32 * kib; ///< with a lease ID, it is a key of the store
+inline constexpr int txn_depth = 32;              ///< transactions are evaluated by recursion
+inline constexpr int txn_total = 4096;            ///< operations and compares on all levels
 
 // Of one log entry.
 inline constexpr std::size_t entry_mutations = 65'000;

@@ -25,7 +25,14 @@ enum class code : std::uint8_t {
 };
 
 /// Tells apart errors that share a code, where the server itself must.
-enum class error_kind : std::uint8_t { other, outcome_unknown, no_space, not_served };
+enum class error_kind : std::uint8_t {
+  other,
+  outcome_unknown,
+  no_space,
+  not_served,
+  too_large,
+  memory_taken
+};
 
 struct known_error {
   code what;

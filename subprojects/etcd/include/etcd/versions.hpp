@@ -4,6 +4,7 @@
 #include "etcd/key_range.hpp"
 #include "etcd/keyspace.hpp"
 #include "etcd_rpc.pb.h"
+#include "util/memory_budgets.hpp"
 
 #include <limits>
 
@@ -44,7 +45,20 @@ private:
   position next_;
 };
 
-/// Copies versions into a response, and throws status when they exceed limits::response.
+/// While it lives, a response_writer of this thread that outgrows the usual limit asks `extend` once for a higher one.
+/// That may throw status.
+class response_extension {
+public:
+  explicit response_extension(const std::function<std::size_t()>& extend);
+  ~response_extension();
+  response_extension(const response_extension&) = delete;
+  response_extension& operator=(const response_extension&) = delete;
+
+private:
+  const std::function<std::size_t()>* outer_;
+};
+
+/// Copies versions into a response, and throws status when they exceed its limit.
 class response_writer {
 public:
   void copy(const key_version& from, pb::KeyValue& into, bool with_value = true);
@@ -56,6 +70,8 @@ public:
 private:
   std::vector<std::pair<key_version, pb::KeyValue*>> pending_; ///< each version's record owns its value
   std::size_t bytes_ = 0;
+  std::size_t most_ = msg::budgets().etcd_response;
+  bool extended_ = false;
 };
 
 void set_header(const head_record& head, std::uint64_t member_id, pb::ResponseHeader& into);

@@ -13,6 +13,7 @@ struct watch : watch_cursor {
   std::int64_t id = 0;
   std::uint64_t cluster_id = 0; ///< at its creation, as the next
   std::int64_t compacted = 0;   ///< events up to here have no previous version
+  std::uint32_t ordinal = 0; ///< of its first unsent event in revision `next`; not 0 only between fragments
   bool puts = true;
   bool deletions = true;
   bool prev_kv = false;
@@ -22,13 +23,19 @@ struct watch : watch_cursor {
 };
 
 struct event_batch {
-  std::vector<pb::WatchResponse> responses; ///< several only for the fragments of one revision
+  std::vector<pb::WatchResponse> responses{}; ///< at most one
   std::int64_t next = 0;
   bool cancelled = false;
+  std::uint32_t ordinal = 0;
 };
-/// The next events of a watch that is behind, in whole revisions up to `limit`. Changes nothing; any thread.
+/// The next events of a watch that is behind, up to revision `limit`: whole revisions, or a fragment if it takes those.
+/// Changes nothing; any thread.
 [[nodiscard]] event_batch read_events(const keyspace& keys, const watch& of, std::int64_t limit,
                                       std::uint64_t member_id, history_index* shared = nullptr);
+
+/// Cancels a watch that cannot be sent the revision `skipped`, so that its client lists the keys again.
+[[nodiscard]] event_batch skip_revision(const keyspace& keys, const watch& of, std::int64_t skipped,
+                                        std::uint64_t member_id);
 
 /// What a watch counts against limits::watches.
 [[nodiscard]] std::size_t watch_weight(key_range range);
@@ -51,6 +58,10 @@ public:
 
   /// The watch whose turn it is, or null if none is behind.
   [[nodiscard]] const watch* next_behind();
+  /// Clients join fragments by their order on the stream, so nothing else may be sent while this holds.
+  [[nodiscard]] bool is_between_fragments() const {
+    return !behind_.empty() && watches_.at(behind_.front()).ordinal != 0;
+  }
   /// The batch of next_behind() has been sent.
   void advance(const event_batch& sent);
 
