@@ -6,7 +6,7 @@
 #include "tools/holdfast/commands/names.hpp"
 #include "tools/holdfast/monitoring/monitoring_commands.hpp"
 #include "tools/holdfast/upgrade/upgrade_commands.hpp"
-#include "tools/holdfast/upgrade/upgrade_plan.hpp"
+#include "tools/holdfast/upgrade/upgrade_space.hpp"
 #include "util/http_status.hpp"
 
 #include <fmt/format.h>
@@ -14,6 +14,7 @@
 #include <algorithm>
 #include <functional>
 #include <ostream>
+#include <set>
 #include <utility>
 
 namespace holdfast::cli {
@@ -23,6 +24,7 @@ namespace {
 constexpr std::chrono::seconds upgrade_look_limit{3};
 constexpr std::chrono::seconds restart_call_limit{30};
 constexpr std::chrono::milliseconds between_upgrade_looks{200};
+constexpr std::uint64_t first_format_with_limit = 5; ///< of release 0.5.0
 constexpr const char* usual_upgrade_wait = "2m";
 
 std::string as_list(const std::vector<std::string>& reasons) {
@@ -58,7 +60,7 @@ public:
   void check() {
     show();
     auto reasons = plan_.defects;
-    for (const auto& more : {plan_.waits, errors_found()})
+    for (const auto& more : {plan_.waits, errors_found(), space_obstacles()})
       reasons.insert(reasons.end(), more.begin(), more.end());
     if (!reasons.empty())
       throw failure{"the upgrade cannot start now:" + as_list(reasons)};
@@ -67,8 +69,12 @@ public:
   void roll() {
     await_cluster([this] { return errors_found(); }, "No member was restarted by this run.");
     const bool any = !plan_.order.empty();
-    while (!plan_.order.empty())
+    // A member that has been upgraded shows what the others will allow, while the active one still takes all writes.
+    while (!plan_.order.empty()) {
+      if (const auto obstacles = space_obstacles(); !obstacles.empty())
+        throw failure{"the upgrade stopped:" + as_list(obstacles) + "\nRun this command again to resume."};
       restart(plan_.order.front());
+    }
     say(any ? "every member runs its installed version" : "every member runs its installed version already");
     const auto is_open = [](const upgrade_member& one) {
       return number(one.health, "Format") < number(one.health, "InstalledFormat");
@@ -117,9 +123,44 @@ private:
     return out;
   }
 
+  /// Why writes would stop after the upgrade; none with --force.
+  std::vector<std::string> space_obstacles() {
+    std::vector<std::string> out;
+    for (std::size_t at = 0; at < members_.size() && !context_.config.force && !plan_.order.empty(); ++at) {
+      const auto& member = members_[at];
+      const bool is_pending = std::ranges::count(plan_.order, at) > 0;
+      const bool gets_limit = is_pending && !member.health.HasMember("Space") &&
+                              number(member.health, "InstalledFormat") >= first_format_with_limit;
+      const auto forecast = gets_limit ? forecast_space(member, metrics_of(at), local_memory_of(member))
+                                       : space_forecast{is_pending ? "" : lack_of_space(member)};
+      if (!forecast.obstacle.empty())
+        out.push_back(forecast.obstacle);
+      if (!forecast.doubt.empty() && doubted_.insert(at).second)
+        context_.warnings()(forecast.doubt);
+    }
+    return out;
+  }
+
+  std::string metrics_of(std::size_t at) {
+    request what;
+    what.path = "/metrics";
+    what.one_node = true;
+    try {
+      return session_with(context_, peers_[static_cast<rapidjson::SizeType>(at)], upgrade_look_limit)->call(what).body;
+    } catch (const failure& error) {
+      context_.warnings()("the size of the data on " + members_[at].name + " could not be checked: " + error.what());
+      return {};
+    }
+  }
+
   /// Empty if another member than the active one holds log and files.
   std::vector<std::string> failover_obstacles() {
-    if (std::ranges::count(members_, false, &upgrade_member::observer) < 2)
+    // A member that is too small makes it false for good, and the error finding has been overridden.
+    const auto is_too_small = [](const upgrade_member& one) {
+      return std::ranges::any_of(json::array_at(one.health, "Faults"), [](const value& fault) { return text(fault, "Part") == "capacity"; });
+    };
+    if (std::ranges::count(members_, false, &upgrade_member::observer) < 2 ||
+        ((context_.config.force || plan_.order.empty()) && std::ranges::any_of(members_, is_too_small)))
       return {};
     try {
       const auto safe = session_with(context_, peers_[0], upgrade_look_limit)
@@ -207,6 +248,7 @@ private:
   document peers_;
   std::vector<upgrade_member> members_; ///< in the order of peers_
   upgrade_plan plan_;
+  std::set<std::size_t> doubted_; ///< members that a warning has named
 };
 
 void add_rolling_upgrade(CLI::App& ha, context& c) {
