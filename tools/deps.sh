@@ -20,7 +20,7 @@ packaging_packages=(build-essential debhelper patchelf)
 service_packages=(dnsmasq-base ipxe nginx-light)
 guest_packages=(qemu-system-x86 ipxe-qemu ovmf 'debian-installer-12-netboot-amd64 | debian-installer-13-netboot-amd64')
 test_packages=(iptables iputils-arping tcpdump strace jq
-  openssl ca-certificates e2fsprogs mount attr procps libfuse3-dev tmux libarchive-tools genisoimage
+  openssl ca-certificates e2fsprogs btrfs-progs mount attr procps libfuse3-dev tmux libarchive-tools genisoimage
   etcd-server etcd-client python3-grpcio python3-protobuf python3-h2 python3-pytest
   "${service_packages[@]}" haproxy busybox rclone)
 gate_packages=("${test_packages[@]}" clang libclang-rt-dev clang-format clang-tidy 'clang-tidy-22 | clang-tidy (>= 1:19)' shellcheck mypy
