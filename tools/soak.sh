@@ -29,6 +29,7 @@ operators       30  200 sequences of backups, restores, promotions and other ope
 services        40  306 faults around a fenced service, and the examples under systemd
 patroni         6   Patroni and PostgreSQL through failures of members and of the primary
 exhaustion      15  members with 512 MiB of memory and 1 GiB of disk take 20 GiB, fill up, restart and are emptied
+space            3  members with unequal ext4 and btrfs disks fill, fail in turn and are emptied, beside slow readers
 job-history     15  400,000 jobs with 3 KB logs and default settings
 liveness        20  500 simulated runs in which a healed majority must serve
 partial         45  every actor and resource fails on one, two and all members
@@ -180,6 +181,7 @@ run_part() {
       step "${pytest[@]}" tests/package/test_one_command.py
       step "${pytest[@]}" tests/package/test_unattended.py
       step "${pytest[@]}" tests/package/test_installed.py ;;
+    space) step tests/isolate.sh "${pytest[@]}" tests/soak/test_unequal_members.py ;;
     pairs)
       step python3 tests/soak/pairs.py "$daemon" "$cli"
       integration pairs/standby_kills.py --kills 1000 --seed "$seed" ;;
