@@ -183,6 +183,7 @@ private:
                service_.kept_.emplace(newest->keys.view().bytes_added(), this)};
     newest.reset();
     event_batch batch;
+    std::size_t size = 0;
     const auto member_id = shared_.role.member_id();
     const bool is_overdue = waiting_since_ && runtime::clock::now() - *waiting_since_ > memory_patience;
     const std::function<std::string()> read = [&, from = kept_] {
@@ -193,18 +194,21 @@ private:
           throw;
         batch = skip_revision(from.state->keys, *next, next->next, member_id);
       }
-      // advance() needs only their number.
-      return batch.responses.empty()
-                 ? ""
-                 : encode(std::exchange(batch.responses.front(), {}), call_.headers.how, true);
+      std::string bytes;
+      if (!batch.responses.empty()) // advance() needs only their number
+        bytes = encode(std::exchange(batch.responses.front(), {}), call_.headers.how, true);
+      size = bytes.size();
+      return bytes;
     };
     const bool sent = co_await shared_.send_read(call_, read, check_interval);
+    const bool is_large = next->ordinal != 0 || batch.ordinal != 0 || size > limits::request;
     waiting_since_ = sent ? std::nullopt : std::optional(waiting_since_.value_or(runtime::clock::now()));
     if (sent)
       watches_.advance(batch);
     if (sent && batch.cancelled)
       count_watches();
-    if (watches_.next_behind() == nullptr)
+    // The stream's other watches may be about to read the same large revision.
+    if (watches_.next_behind() == nullptr || (sent && !is_large))
       release_state();
     co_return true;
   }

@@ -125,6 +125,13 @@ def etcd_cluster(place, *more):
     return cluster
 
 
+def add_user(node, name):
+    api = node.client()
+    api.call("POST", "users", {"Name": name, "Roles": ["superuser"]})
+    api.call("PUT", f"users/{name}/password", {"Password": PASSWORD + name})
+    return name, PASSWORD + name
+
+
 def by_role(cluster):
     """The living members, the active one first."""
     active = cluster.active()

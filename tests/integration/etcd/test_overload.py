@@ -8,8 +8,8 @@ import pathlib
 import pytest
 
 from cluster_tools import expect
-from etcd_tools import MESSAGES, METHODS, UNAVAILABLE, Grpc, Stream, by_role, etcd_cluster, etcd_options, fill, prefix, refusal
-from harness import PASSWORD, is_sanitized, skip_part, wait_for
+from etcd_tools import MESSAGES, METHODS, UNAVAILABLE, Grpc, Stream, add_user, by_role, etcd_cluster, etcd_options, fill, prefix, refusal
+from harness import is_sanitized, skip_part, wait_for
 from input_tools import RAW, contains, equal
 from timing import DEADLINE
 
@@ -29,13 +29,6 @@ def begin(client, count, method, /, **fields):
 
 def all_succeed(calls):
     equal(dict(collections.Counter(call.details() for call in calls if call.exception())), {})
-
-
-def add_user(node, name):
-    api = node.client()
-    api.call("POST", "users", {"Name": name, "Roles": ["superuser"]})
-    api.call("PUT", f"users/{name}/password", {"Password": PASSWORD + name})
-    return name, PASSWORD + name
 
 
 def low_priority_threads(node):
@@ -133,7 +126,7 @@ def test_little_memory(place):
         with concurrent.futures.ThreadPoolExecutor(24) as pool:
             equal(set(pool.map(lambda _: node.client().request("PUT", "/api/v3/kv/large", value, RAW)[0], range(24))), {200})
         operations = [{"request_put": {"key": b"after"}}, *[{"request_range": {"key": b"large"}}] * 126]
-        contains(refusal(client.call, "Txn", success=operations).text, "16 MiB")
+        contains(refusal(client.call, "Txn", success=operations).text, "would exceed")
         equal(client.put(b"after"), watch.events(1)[0].kv.mod_revision)
         equal(node.client().call("GET", "info")["limits"]["unread-answers"]["value"], 16 << 20)
         watch.close()

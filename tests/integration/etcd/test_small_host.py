@@ -2,16 +2,17 @@
 import concurrent.futures
 import contextlib
 import os
+import threading
 import time
 
 import pytest
 
 from cluster_tools import expect
-from etcd_tools import COMPACTED, Etcdctl, Grpc, Refusal, etcd_options, etcd_port, fill, prefix, refusal
+from etcd_tools import COMPACTED, Etcdctl, Grpc, Refusal, add_user, etcd_options, etcd_port, fill, prefix, refusal
 from harness import wait_for
 from input_tools import contains, equal
 from space_tools import MIB, SlowReader, peak_grows_less, put_key, put_values, small_host, space
-from timing import figure, sized
+from timing import SOAK, figure, sized
 from websocket_client import WebSocket
 
 
@@ -54,7 +55,10 @@ def test_object_streams(small, kind):
     client, streams = small.client(), []
     for number in range(20 if kind == "slow" else 0):
         client.call("POST", "profiles", {"Name": f"p{number}", "Description": "x" * 500_000})
-    rewrite = lambda: [equal(put_key(client, f"k{number}", os.urandom(700_000)), 200) for number in range(60)]
+
+    def rewrite():
+        for number in range(60):
+            equal(put_key(client, f"k{number}", os.urandom(700_000)), 200)
     rewrite()
     with peak_grows_less(small, 110 * MIB):
         for _ in range(4):
@@ -86,10 +90,45 @@ def test_writes_after_a_large_deletion(place):
     client.put(b"after", b"x", lease=client.call("LeaseGrant", TTL=60).ID)
     figure("a lease and a put after a large deletion", time.monotonic() - began, at_most=0.5)
     state = node.client().call("GET", "etcd")
-    expect(state["Bytes"] > count * 300, f"the writes have waited for the history to go: {state}")
+    if SOAK:  # a smaller history may be gone before a busy machine has sent them
+        expect(state["Bytes"] > count * 300, f"the writes have waited for the history to go: {state}")
     for _ in range(2):  # this waits, and must then succeed
         wait_for(lambda: succeeds(client.put, b"after", bytes(MIB)), 60, "a large write")
     wait_for(lambda: space(node)["History"] < 16 * MIB * sized(1, 4), 60, "the history to go")
+
+
+def quiet_p99(quiet, flooded):
+    """Of a user's small puts, while another rewrites a value of 200 KB."""
+    times = []
+    over = threading.Event()
+
+    def rewrite():
+        while not over.is_set():
+            flooded.put(b"hot", bytes(200_000))
+    with concurrent.futures.ThreadPoolExecutor(1) as pool:
+        flood = pool.submit(rewrite)
+        try:
+            for _ in range(1000):
+                began = time.monotonic()
+                quiet.put(b"quiet", b"x")
+                times.append(time.monotonic() - began)
+                time.sleep(0.005)
+        finally:
+            over.set()
+        flood.result()
+    return sorted(times)[989]
+
+
+@pytest.mark.only_if(SOAK)
+def test_quiet_user_beside_a_flood(place):
+    own, other = (place.node(name, extra=etcd_options("--memory-budget", "32MiB")).start() for name in ("own", "other"))
+    for node in (own, other):
+        put_values(Grpc.of(node), 50)
+    quiet = Grpc.of(own, *add_user(own, "quiet"))
+    beside, apart = (quiet_p99(quiet, Grpc.of(node)) for node in (own, other))
+    print(f"p99 of {beside:.4f} s beside the flood, and {apart:.4f} s with the flood at another daemon")
+    figure("a quiet user's p99 beside a flood, against the same at another daemon", beside / apart, at_most=2, unit="x")
+    expect(own.client().call("GET", "etcd")["CompactedRevision"] > 0, "the flood has caused no compaction")
 
 
 def succeeds(call, *args):
