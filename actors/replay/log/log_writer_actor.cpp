@@ -173,6 +173,8 @@ void log_writer_impl::flush() {
     check_space();
   else if (full.empty())
     full = short_of_space();
+  if (!full.empty() && gives_up_waiting())
+    waiting_.clear();
   if (!full.empty())
     return met_full_disk(full);
   if (!full_since_)
@@ -181,6 +183,13 @@ void log_writer_impl::flush() {
   if (low_space_.empty())
     note_space_returned();
   send(consensus_, msg::full_atom::value, false, low_space_);
+}
+
+// A standby has acknowledged none of them. It connects again, and may then get a snapshot in their place.
+bool log_writer_impl::gives_up_waiting() const {
+  const auto truncates = [](const msg::persist_ptr& request) { return request->truncate_from.has_value(); };
+  return config_.tracker && !chooses_snapshots() && full_since_ && clock().now() - *full_since_ > std::chrono::seconds(5) &&
+         std::ranges::none_of(waiting_, truncates);
 }
 
 void log_writer_impl::watch_space() {

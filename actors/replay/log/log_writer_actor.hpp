@@ -123,6 +123,7 @@ private:
   void flush();
   [[nodiscard]] std::string perform_waiting();
   [[nodiscard]] std::string short_of_space();
+  [[nodiscard]] bool gives_up_waiting() const;
   void watch_space();
   void check_space();
   void met_full_disk(const std::string& what);

@@ -87,6 +87,8 @@ void tracker::set_standby(const std::string& node, std::optional<member> told) {
     if (!binds && used_.data > with_reserve(told->has.memory))
       told->role = member_role::follower;
     standbys_[node] = *told;
+  } else if (before) { // it may have left for a full disk, which only a shorter log frees
+    standbys_[node] = {.has = before.mapped().has, .responds = false};
   }
   update();
 }
@@ -117,7 +119,7 @@ std::vector<member> tracker::all_members() const {
         {role(one.votes), known_or(one.has, known_or(recorded.has, own_.has)), recorded.name, one.responds});
   }
   for (const auto& [node, told] : standbys_)
-    out.push_back({told.role, known_or(told.has, own_.has), told.name});
+    out.push_back({told.role, known_or(told.has, own_.has), told.name, true});
   return out;
 }
 
@@ -225,7 +227,7 @@ report tracker::make_report() const {
           .needed_disk = own_.needed.disk,
           .default_budget = own_.has.memory > budget_with(0) ? budget_with(0) : 0,
           .standby_too_small = std::ranges::any_of(standbys_, [this](const auto& one) {
-            return !holds(known_or(one.second.has, own_.has), own_.needed);
+            return one.second.responds && !holds(known_or(one.second.has, own_.has), own_.needed);
           })};
 }
 

@@ -1,7 +1,6 @@
 #include "actors/standby/sink/sink_impl.hpp"
 
 #include "actors/runtime/clock.hpp"
-#include "actors/runtime/shared/space_tracker.hpp"
 #include "actors/standby/sink/pair_certificate.hpp"
 #include "messages/links.hpp"
 #include "store/cluster_records.hpp"
@@ -40,11 +39,7 @@ sink_impl::behavior_type sink_impl::make_behavior() {
         if (plan_)
           perform(plan_->on_disk(index));
       },
-      [this](full_atom, bool full, const std::string& why) {
-        disk_full_ = full;
-        if (full && link_)
-          link_->end("the disk is full: " + why);
-      },
+      [this](full_atom, bool full, const std::string& why) { take_disk_state(full, why); },
       [this](entries_atom, const entries_ptr& read) { hand_over(*read); },
       [](snapshot_atom, const raft::ev::snapshot_available&) {},
       [this](chunk_atom, std::uint64_t generation, std::uint64_t stored) {
@@ -253,6 +248,8 @@ void sink_impl::perform_and_go_on(sink_steps steps) {
 
 void sink_impl::perform(sink_steps steps) {
   write(steps);
+  if (steps.expect || (!steps.persist.empty() && !plan_->is_live())) // the disk may end the stream before the next tick
+    tell_capacity();
   if (steps.answer && link_) // first: clients wait for it
     link_->send(std::move(*steps.answer));
   if (!steps.apply.entries.empty())
@@ -397,8 +394,7 @@ void sink_impl::tick() {
   tell_news();
   if (plan_ && told_.state == msg::sync_state::syncing && !plan_->is_live()) // the end is yet to come
     send(replay_, msg::commit_atom::value, std::uint64_t{UINT64_MAX});
-  if (const auto& tracker = config_.tracker; tracker && link_ && plan_->is_live())
-    link_->send(msg::stream::capacity{tracker->own().has.memory, tracker->own().has.disk});
+  tell_capacity();
   if (++ticks_ % ticks_between_progress == 0)
     note_progress();
 }

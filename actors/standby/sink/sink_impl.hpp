@@ -90,6 +90,8 @@ private:
   void renew_holder();
   void tick();
   void tell_commit();
+  void tell_capacity();
+  void take_disk_state(bool full, const std::string& why);
   void tell_news();
   void note_progress();
   void tell_role();

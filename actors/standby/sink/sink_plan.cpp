@@ -388,6 +388,16 @@ msg::stream::ack sink_plan::ack() const {
   return {now_, on_disk_, news_.applied, counts ? files_ : 0};
 }
 
+void sink_plan::on_dropped(const msg::log_digest& end) {
+  if (!end.error.empty() || end.asked_index != on_disk_ || end.last_index != on_disk_)
+    return;
+  log_.last = on_disk_;
+  log_.term = end.last_term;
+  log_.chain = end.chain;
+  unsynced_.clear();
+  unchecked_.clear();
+}
+
 void sink_plan::on_lost(const std::string& why) {
   if (base_ && !base_->installing)
     base_.reset();

@@ -69,6 +69,8 @@ public:
   [[nodiscard]] sink_steps on_stored(std::uint64_t generation, std::uint64_t bytes);
   /// The base stands in place of the log, or was thrown away.
   [[nodiscard]] sink_steps on_installed(bool good);
+  /// The disk has dropped the entries that it had no room for. `end` is what it has.
+  void on_dropped(const msg::log_digest& end);
   /// The connection is gone: what was on its way is forgotten.
   void on_lost(const std::string& why);
   /// An entry that was on the disk before this life began: replay has to apply it too.

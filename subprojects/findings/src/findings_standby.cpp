@@ -99,7 +99,8 @@ private:
     else if (role == "promoting" || role == "diverged")
       add("standby-trouble", severity::warning, "is changing role: " + role,
           "wait a few seconds; if this persists, check its log for the last standby_step");
-    else if (pair_.state == "Connecting")
+    else if (pair_.state == "Connecting" &&
+             std::ranges::count(member_.health.errors, "log_space", &msg::error_report::event) == 0) // else it has left by itself
       add("standby-no-active", severity::error,
           active.empty() ? "cannot find an active node" : "cannot reach the active node at " + active,
           "bring the active node back; if it runs and this node was removed, stop this node and use ha reset. "
