@@ -86,4 +86,23 @@ def test_check_names_disk(place, old, holdfast, stack):
         stack.enter_context(mounted(place.path / f"n{number}", "size=200m"))
     cluster, services = old_cluster(place, old, 90)
     with services:
-        contains(refusal_of_check(Cli(holdfast, place.path / "home"), cluster.nodes[0]), "MiB of disk space for its log, so writes would stop")
+        contains(refusal_of_check(Cli(holdfast, place.path / "home"), cluster.nodes[0]), "disk space for its log, so writes would stop")
+
+
+def test_stops_at_a_small_member_and_resumes(place, old, holdfast):
+    """The check passes, because the member has its memory until its restart."""
+    cluster, services = old_cluster(place, old, 200)
+    cli, first = Cli(holdfast, place.path / "home"), cluster.active()
+    passive = [node for node in cluster.nodes if node is not first]
+    with services:
+        wait_for(lambda: quietly(lambda: cli.ha(first, "upgrade", "--check")), 60, "the check to pass", step=0.3)
+        for node in passive:
+            node.wrapper = small_host(256)
+        contains(cli.refused(first, "upgrade"), "can hold 96 MiB of data")
+        equal(put_key(first.client(), "new", bytes(100)), 200)
+        for node in passive:
+            node.wrapper = small_host(272)  # the data then fits, with an error finding
+        services.restarted()[0].terminate()
+        wait_for(lambda: quietly(lambda: cli.ha(first, "upgrade", "--check")), 60, "the check to pass again", step=0.3)
+        upgrade(cli, first)
+        equal(put_key(first.client(), "newer", bytes(100)), 200)

@@ -116,8 +116,10 @@ private:
     std::vector<std::string> out;
     if (context_.config.force || plan_.order.empty())
       return out;
-    for_each_in(doctor_report(context_), "Findings", [&out](const value& row) {
-      if (text(row, "Severity") == "error")
+    for_each_in(doctor_report(context_), "Findings", [&](const value& row) {
+      // For a member that has been upgraded, space_obstacles() decides.
+      const auto is_pending = [&](std::size_t at) { return members_[at].name == name_of_member(row); };
+      if (text(row, "Severity") == "error" && (text(row, "Rule") != "space-low" || std::ranges::any_of(plan_.order, is_pending)))
         out.push_back(fmt::format("{} {}: {}", name_of_member(row), text(row, "What"), text(row, "Remedy")));
     });
     return out;

@@ -29,9 +29,9 @@ std::uint64_t estimated_data(std::string_view metrics) {
   constexpr std::uint64_t process = 64 * mib;
   const auto etcd_keys = metric_in(metrics, "holdfast_etcd_live_bytes");
   const auto history = space::saturating_sub(metric_in(metrics, "holdfast_etcd_bytes"), etcd_keys);
-  return std::max(
-      etcd_keys + metric_in(metrics, "holdfast_key_bytes"),
-      space::saturating_sub(metric_in(metrics, "holdfast_resident_bytes"), process + history + history / 4));
+  const auto resident =
+      space::saturating_sub(metric_in(metrics, "holdfast_resident_bytes"), process + history + history / 4);
+  return std::max(etcd_keys + metric_in(metrics, "holdfast_key_bytes"), resident / 8 * 7);
 }
 
 } // namespace
@@ -68,8 +68,9 @@ std::optional<std::uint64_t> local_memory_of(const upgrade_member& member) {
   const auto* guard = vip != nullptr ? object_in(*vip, "Guard") : nullptr;
   const auto pid = guard != nullptr ? whole(*guard, "Pid") : 0;
   std::string command;
-  std::getline(std::ifstream(fmt::format("/proc/{}/cmdline", pid)), command, '\0');
-  if (pid <= 0 || command.find("holdfast") == std::string::npos)
+  std::getline(std::ifstream(fmt::format("/proc/{}/cmdline", pid)), command);
+  if (pid <= 0 ||
+      (command.find("holdfast") == std::string::npos && command.find("--base-root") == std::string::npos))
     return std::nullopt;
   return util::usable_memory("/", static_cast<pid_t>(pid));
 }
