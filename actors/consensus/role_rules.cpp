@@ -87,6 +87,9 @@ bool has_median_clock(const msg::member_digest& digest) {
 }
 
 msg::member_digest digest_for(const msg::member_digest* reader, msg::member_digest own) {
+  // Earlier releases know this part, which costs the same duty.
+  if (reader != nullptr && own.faults.has(msg::part::capacity) && (reader->version.starts_with("0.4.") || reader->version.starts_with("0.5.")))
+    own.faults.add(msg::part::log_space);
   if (reader == nullptr || judges_its_clock(*reader))
     return own;
   for (auto* cause : {&own.illness, &own.leaves_for}) {

@@ -81,9 +81,10 @@ std::string preflight::check_disk(const msg::join_grant& grant) const {
       return config_.name + " cannot examine " + directory + ": check its disk";
     const auto total = spare_disk_bytes + bytes;
     if (const auto available = std::filesystem::space(directory).available; available < total)
-      return fmt::format("{} has {} MiB of disk space free in {}, and needs {} MiB for the cluster's data: "
-                         "free space or enlarge the disk",
-                         config_.name, available >> 20U, directory, total >> 20U);
+      return fmt::format(
+          "{} has {} MiB of disk space free in {}, and needs {} MiB for the cluster's data and a reserve: "
+          "free space or enlarge the disk",
+          config_.name, available >> 20U, directory, total >> 20U);
   }
   return {};
 }

@@ -122,6 +122,8 @@ std::string describe(const msg::fault_report& fault) {
   if (!fault.reason.empty())
     return fault.reason;
   const auto known = msg::duty_table::find(fault.part);
+  if (known == part::capacity)
+    return "it cannot hold the stored data";
   if (!known || !msg::duty_table::row(*known).is_actor)
     return fault.part + " is faulty" + (fault.rule.empty() ? "" : " (rule " + fault.rule + ")");
   return "actor " + fault.part + (fault.rule == "R1" ? " has failed" : " does not respond");

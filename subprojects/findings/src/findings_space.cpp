@@ -86,7 +86,8 @@ finding too_small(const std::string& member, space::capacity has, space::capacit
     return {"member-too-small", severity::warning, member,
             "can hold the data again, and waits for a snapshot",
             "wait; it returns automatically while a majority of the others runs"};
-  const auto less = use.history > use.data ? "shorten the etcd history with `etcdctl compact REVISION`, or "
+  const auto less = use.history > use.data ? "shorten the etcd history with `etcdctl compact REVISION`, "
+                                             "giving the revision in `holdfast status`, or "
                                            : largest_of(use).deletion;
   return {"member-too-small", severity::error, member,
           "cannot hold the stored data, and does not count toward failure tolerance: it " +
@@ -112,6 +113,8 @@ void examine_space(const std::vector<examined_member>& members, std::vector<find
   if (witness == nullptr)
     return;
   const auto& shared = witness->health.space_use.value();
+  // A standby does not know the limit of its active node.
+  const bool is_standby = witness->standby.paired && witness->standby.role != "active";
   space::capacity needed; // release 0.5.0 reports none
   for (const auto& member : members) {
     if (const auto& use = member.health.space_use;
@@ -133,7 +136,7 @@ void examine_space(const std::vector<examined_member>& members, std::vector<find
     const bool low = use->stage == "warn" || use->stage == "refuse";
     const auto machines = std::ranges::find(use->consumers, std::string("machines"), &space::consumer::name);
     if (low || (machines != use->consumers.end() && machines->bytes > shared.limit / 5 * 2))
-      out.push_back(shortage_of(member.id, *use, shared.limit, !low));
+      out.push_back(shortage_of(member.id, *use, is_standby ? space::unlimited : shared.limit, !low));
   }
 }
 

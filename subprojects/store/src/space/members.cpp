@@ -61,7 +61,7 @@ capacity capacity_to_record(capacity now, capacity recorded) {
 
 std::string describe_shortage(capacity has, capacity needed) {
   if (has.memory < needed.memory)
-    return fmt::format("needs a memory budget of {} MiB for the stored data, and has {} MiB",
+    return fmt::format("needs a memory budget of {} MiB for the data and its history, and has {} MiB",
                        mib_above(needed.memory), has.memory / mib);
   return fmt::format("needs {} MiB of disk space for the log and its snapshots, and has {} MiB",
                      mib_above(needed.disk), has.disk / mib);
