@@ -57,6 +57,9 @@ def test_start_on_a_full_disk(place):
         node.kill()
         node.start().client().call("DELETE", "profiles/old")  # on the reserve that the exit freed
         node.kill()
+        fill(node.root)
+        node.start().kill()  # on the file that it keeps for this
+        (node.root / "start-reserve").unlink()
         filler = fill(node.root)
         start_waiting(node, "No space left")
         equal(node.terminate(), 0)

@@ -180,11 +180,10 @@ def test_standby_that_arrives_too_small(place):
     second.terminate()
     second.extra += ["--memory-budget", "4MiB"]
     second.start()
-    for number in range(30):  # longer than it takes to report its capacity
-        equal(put_key(first.client(), f"more{number}", bytes(5000)), 200)
-        wait_for(lambda n=number: second.client().request("GET", f"/api/v3/kv/more{n}?consistency=local")[0] == 200, 20, "the copy", step=0.1)
-    expect(space(first)["Limit"] > 4 * MIB, "the standby has lowered the limit below the data")
-    equal([is_fail_over_safe(node) for node in (first, second)], [False, False])
+    wait_for(lambda: [row["State"] for row in first.client().call("GET", "system/standby")["Streams"]] == ["In-Sync"], 30, "the standby")
+    wait_for(lambda: not is_fail_over_safe(first), 30, "the standby to report its capacity")
+    equal(is_fail_over_safe(second), False)
+    equal(put_key(first.client(), "more", bytes(MIB)), 200)
 
 
 @pytest.mark.heavy
@@ -205,6 +204,25 @@ def test_returns_on_a_full_disk(unequal, kept, restarts):
     delete_all_but(client, kept)
     wait_returned(unequal, small, kept)
     expect(small.process.poll() is None, "the daemon has exited")
+    expect(kept == 0 or restarts or "event=log_discarded" in small.log_text(), "the snapshot had room beside the log")
+
+
+@pytest.mark.heavy
+def test_returns_with_entries_that_wait_for_room(unequal):
+    first, _, small = unequal.nodes
+    client = Grpc.of(first)
+    put_values(client, 70)
+    unequal.wait_at_rest()
+
+    def has_no_room():
+        fill(small.root)
+        client.put(b"hot", bytes(500_000))
+        return any(fault["Part"] == "log-disk" for fault in health(small)["Faults"])
+    wait_for(has_no_room, 30, "an entry to find no room", step=0.1)
+    filler = fill(small.root)
+    os.truncate(filler, filler.stat().st_size - 200_000)  # for the snapshot, but for no entry
+    delete_all_but(client, 0)
+    wait_returned(unequal, small, 0)
 
 
 @pytest.mark.heavy
@@ -253,7 +271,23 @@ def test_inherited_data(place):
     expect(create_until_refused(first.client(), 500_000), space(first))
     raised = space(first)["Limit"]
     expect(20 * MIB < raised < 22 * MIB, raised)
+    wait_for((first.root / "inherited-data").exists, 10, "the size to be saved")
     first.terminate()
     equal(space(first.start())["Limit"], raised)
     cluster.enroll(joiner.start())
     wait_for(lambda: space(joiner)["Limit"] == raised, 30, "the same limit on the new member")
+
+
+@pytest.mark.heavy
+def test_standby_returns_on_a_full_disk(place, stack):
+    first = place.node("first", extra=options())
+    second = place.node("second", extra=options(first))
+    stack.enter_context(mounted(second.root, "size=60m"))
+    start_pair(first, second)
+    for number in range(60):
+        equal(put_key(first.client(), f"k{number % 30}", bytes(MIB)), 200)
+    wait_for(lambda: "the disk is full" in second.log_text(), 30, "the standby to leave")
+    for number in range(30):
+        first.client().call("DELETE", f"kv/k{number}")
+    wait_for(lambda: is_fail_over_safe(first), 60, "the standby to return")
+    equal(second.client().request("GET", "/api/v3/kv/k0?consistency=local")[0], 404)
