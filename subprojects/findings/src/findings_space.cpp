@@ -87,7 +87,7 @@ finding too_small(const std::string& member, space::capacity has, space::capacit
             "can hold the data again, and waits for a snapshot",
             "wait; it returns automatically while a majority of the others runs"};
   const auto less = use.history > use.data ? "shorten the etcd history with `etcdctl compact REVISION`, "
-                                             "giving the revision in `holdfast status`, or "
+                                             "giving the revision that the status report shows, or "
                                            : largest_of(use).deletion;
   return {"member-too-small", severity::error, member,
           "cannot hold the stored data, and does not count toward failure tolerance: it " +
