@@ -187,10 +187,10 @@ def test_standby_that_arrives_too_small(place):
 
 
 @pytest.mark.heavy
-@pytest.mark.parametrize("kept", [0, 20], ids=["emptied", "reduced"])
+@pytest.mark.parametrize("kept", [0, 12], ids=["emptied", "reduced"])
 @pytest.mark.parametrize("restarts", [False, True], ids=["running", "restarted"])
 def test_returns_on_a_full_disk(unequal, kept, restarts):
-    """Another program takes the last byte, so even the snapshot has no room beside the old log."""
+    """Another program takes the last byte, so the snapshot fits only in place of the old log."""
     small = unequal.nodes[2]
     client = overfill(unequal)
     for _ in range(2 if restarts else 0):
@@ -198,9 +198,9 @@ def test_returns_on_a_full_disk(unequal, kept, restarts):
         fill(small.root)
         small.start(wait=False)
         wait_for(lambda: quietly(lambda: is_too_small(small)), 30, "the small member to start")
-    filler = fill(small.root)
-    if filler.stat().st_size > 15 * MIB:  # the rest must be able to hold what is kept
-        os.truncate(filler, 15 * MIB)
+    # A snapshot that is still being written would free its space after the fill.
+    wait_for(lambda: not list((small.root / "wal").glob("*.new")), 30, "the small member's own snapshot to end")
+    fill(small.root)
     delete_all_but(client, kept)
     wait_returned(unequal, small, kept)
     expect(small.process.poll() is None, "the daemon has exited")
