@@ -69,6 +69,7 @@ struct formation_options {
   std::vector<net::ip_endpoint> peers;
   std::string secret;
   std::string secret_file;
+  bool may_found_empty = true;
 };
 
 struct cluster_config {

@@ -69,6 +69,7 @@ struct settings : cluster::ha_options {
   std::vector<net::ip_endpoint> ha_peers; ///< hosts and API ports
   std::string ha_secret;                  ///< secret
   std::string ha_secret_file;
+  bool ha_found = true;
   std::string ha_advertise; ///< HOST[:PORT]
   bool remote_default_password = true;
 
