@@ -2,8 +2,9 @@
 # The same user data for every member, on Debian 12 or 13. Replace the names, the address, the URL and the two secrets; the
 # daemon refuses the placeholders. The manual's page start/unattended.md explains each setting.
 write_files:
-  - path: /etc/credstore/holdfast-secret
-    permissions: "0600"
+  # The daemon reads this file again and again. LoadCredential= would give it a copy, which hides a replacement.
+  - path: /etc/holdfast/cluster-secret
+    permissions: "0640"
     content: SECRET # openssl rand -hex 32
   - path: /etc/credstore/holdfast-password
     permissions: "0600"
@@ -12,14 +13,14 @@ write_files:
   - path: /etc/systemd/system/holdfastd.service.d/cluster.conf
     content: |
       [Service]
-      LoadCredential=secret:/etc/credstore/holdfast-secret
       LoadCredential=password:/etc/credstore/holdfast-password
       Environment=RS_HA_PEERS=server-1.example.org,server-2.example.org,server-3.example.org
       Environment=RS_HA_ADDRESS=10.0.0.9/24
-      Environment=RS_HA_SECRET_FILE=%d/secret
+      Environment=RS_HA_SECRET_FILE=/etc/holdfast/cluster-secret
       Environment=RS_ADMIN_PASSWORD_FILE=%d/password
 packages: [ca-certificates, curl]
 runcmd:
   - curl -fsS --retry 10 --retry-all-errors --output-dir /var/tmp -O 'https://packages.example.org/{holdfastd,holdfast}_0.6.0-1_amd64.deb'
+  - groupadd --system --force holdfast && chgrp holdfast /etc/holdfast/cluster-secret
   - apt-get install -y /var/tmp/holdfastd_0.6.0-1_amd64.deb /var/tmp/holdfast_0.6.0-1_amd64.deb
   - systemctl enable --now holdfast-backup.timer
