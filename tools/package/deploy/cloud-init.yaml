@@ -18,6 +18,12 @@ write_files:
       Environment=RS_HA_ADDRESS=10.0.0.9/24
       Environment=RS_HA_SECRET_FILE=/etc/holdfast/cluster-secret
       Environment=RS_ADMIN_PASSWORD_FILE=%d/password
+  # On your own machine, `holdfast backup key recovery.key --offline` prints the public key. A restore needs that file.
+  - path: /etc/systemd/system/holdfast-backup.service.d/site.conf
+    content: |
+      [Service]
+      Environment=RS_BACKUP_PUBLIC_KEY=YOUR_PUBLIC_KEY
+      Environment=RS_BACKUP_KEEP=30d
 packages: [ca-certificates, curl]
 runcmd:
   - curl -fsS --retry 10 --retry-all-errors --output-dir /var/tmp -O 'https://packages.example.org/{holdfastd,holdfast}_0.6.0-1_amd64.deb'
