@@ -20,6 +20,8 @@ public:
   [[nodiscard]] bool is_active() const;
   /// Empty unless the secret is revoked. On the active member, it also records a secret that is new.
   boost::asio::awaitable<std::string> check_secret();
+  /// On the active member, revokes the join tokens that hosts may have got with another secret. False if one may remain.
+  boost::asio::awaitable<bool> revoke_earlier_tokens();
   /// A join token for a host that has proved the secret.
   boost::asio::awaitable<msg::result<std::string>> admit();
 
@@ -36,6 +38,8 @@ private:
   member_commands& removes_;
   bool admitting_ = false;
   bool reported_header_ = false;
+  /// The id of the secret under which all valid tokens were issued. Nothing if another member may have issued some.
+  std::optional<std::string> tokens_secret_;
   msg::join_token_info token_; ///< shared by all hosts, so that those that keep retrying cause no writes
 };
 

@@ -13,6 +13,9 @@
 
 #include <fmt/format.h>
 
+#include <fcntl.h>
+#include <sys/stat.h>
+
 namespace holdfast::cluster {
 
 using boost::asio::awaitable;
@@ -32,6 +35,18 @@ std::string reply_proof(const std::string& secret, const msg::query_peer& call, 
   return net::hmac_sha256_hex(secret, fmt::format("holdfast-form-reply|{}|{}", call.proof, status));
 }
 
+/// systemd copies a credential when the unit starts, and a mounted file stays the same one after a rename outside.
+std::string warning_if_fixed(const std::string& path) {
+  struct statx about {};
+  const bool mounted = ::statx(AT_FDCWD, path.c_str(), 0, 0, &about) == 0 &&
+                       (about.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
+  if (!mounted && !path.starts_with("/run/credentials/"))
+    return {};
+  return fmt::format("{} is {}, so a replaced secret may go on admitting hosts until the daemon restarts: {}",
+                     path, mounted ? "mounted by itself" : "a systemd credential",
+                     mounted ? "mount its directory instead" : "name the original in RS_HA_SECRET_FILE");
+}
+
 std::string id_of_secret(const std::string& secret, const std::string& cluster_id) {
   return secret.empty() ? "" : net::hmac_sha256_hex(secret, "holdfast-form-id|" + cluster_id);
 }
@@ -48,6 +63,8 @@ awaitable<std::string> peer_exchange::load_secret() {
       const auto bytes = util::read_file(path, max_secret_file_bytes);
       *header = util::header_line(bytes, path);
       *read = util::find_secret(bytes, path);
+      if (read->warning.empty())
+        read->warning = warning_if_fixed(path);
     } catch (const util::input_error& error) {
       return error.what();
     }
