@@ -83,7 +83,8 @@ void consensus_impl::judge_links(const cluster_view& known) {
       continue;
     voters.insert(to_string(member.id));
     const auto summary = summaries_.fresh(member.id, now());
-    if (summary && !member.observer && standing_of(summary->digest, vip_.managed) <= standing::ill)
+    if (summary && !member.observer && standing_of(summary->digest, vip_.managed) <= standing::ill &&
+        !summary->digest.shows(sign_of_failed_add))
       candidates.insert(summary->id);
   }
   link_verdict_ = core_->members().is_voter(core_->self())

@@ -9,6 +9,8 @@
 namespace holdfast::consensus {
 
 inline constexpr unsigned rule_of_links = 15;
+/// The bit of member_digest::signs that belongs to no rule: the member's last attempt to add the virtual IP failed.
+inline constexpr unsigned sign_of_failed_add = 0;
 
 struct link_verdict {
   std::set<std::string> better; ///< raft IDs
