@@ -60,6 +60,7 @@ struct vip_fitness {
   bool fit_here = false; ///< what this node's digest says: another member may hand the address over to it
   bool holding = false;
   bool link_down = false; ///< of the only interface with virtual IPs: their clients cannot be reached
+  bool last_add_failed = false; ///< `fit_here` may be true again, but only so that the member gets another try
   bool operator==(const vip_fitness&) const = default;
 };
 
@@ -69,7 +70,7 @@ struct vip_status {
   std::string cidr;
   std::string interface;
   std::string script;
-  bool holding = false; ///< the guard said that the address is on
+  bool holding = false; ///< every address is on, and the last `add` of each succeeded
   std::uint64_t epoch = 0;
   std::int64_t lease_left_ms = 0;
   std::int64_t guard_pid = -1; ///< of the worker; -1: none

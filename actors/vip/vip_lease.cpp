@@ -6,8 +6,10 @@
 namespace holdfast::vip {
 
 bool vip_lease::may_hold(mono_ns now) const {
-  return managed_ && guard_usable() && !ended_ && !asked_ && lease_.active && lease_.until_us != 0 &&
-         deadline() > now && now >= lease_.clear_at_us * 1000;
+  // A removal that never succeeds must not keep the member from serving if it is elected again.
+  const bool overdue = !remove_failure_.empty() && now > released_by_;
+  return managed_ && guard_usable() && !ended_ && (!asked_ || overdue) && lease_.active &&
+         lease_.until_us != 0 && deadline() > now && now >= lease_.clear_at_us * 1000;
 }
 
 /// The numbers follow the clock, so they also rise from one life of the actor to the next.
@@ -28,12 +30,21 @@ void vip_lease::forget_hold() {
     told_ = word::none;
 }
 
+void vip_lease::forget_add_failure() {
+  retrying_add_ = false;
+  failed_holds_ = 0;
+  add_failure_until_ = 0;
+}
+
 void vip_lease::decide(mono_ns now, actions& out) {
   if (!may_hold(now)) {
     if (told_ == word::hold)
       let_go(now, out);
+    if (std::exchange(retrying_add_, false))
+      add_failure_until_ = now + (timing_.failure_memory << std::min(failed_holds_ - 1, timing_.most_doublings));
     return;
   }
+  asked_ = false;
   if (ticket_epoch_ != lease_.epoch) {
     // Before the first hold: this daemon may die right after it, and the proof must be there by then.
     ticket_epoch_ = lease_.epoch;
@@ -63,7 +74,7 @@ vip_lease::actions vip_lease::configured(mono_ns now, const msg::vip_setup& setu
         .cidr = setup.cidr, .interface = setup.interface, .script = setup.script, .extra = setup.extra};
   forget_hold(); // the guard takes the old address off by itself when the configuration is another one
   ticket_epoch_ = 0;
-  failed_at_ = 0;
+  forget_add_failure();
   if (!managed_) {
     link_up_ = true;
     link_lost_ = false;
@@ -91,6 +102,7 @@ vip_lease::actions vip_lease::guard_ready(mono_ns now, const std::string& missin
   told_ = word::none;
   off_at_ = 0;
   ticket_epoch_ = 0;
+  remove_failure_.clear();
   if (config_)
     out.emplace_back(*config_);
   surely_off(out);
@@ -136,7 +148,10 @@ vip_lease::actions vip_lease::noted(mono_ns now, guard_note note, const std::str
   case guard_note::held:
   case guard_note::restored:
     on_ = may_be_on_ = true;
-    failed_at_ = 0;
+    forget_add_failure();
+    break;
+  case guard_note::adding:
+    on_ = false;
     break;
   case guard_note::released:
     on_ = false;
@@ -156,13 +171,23 @@ vip_lease::actions vip_lease::noted(mono_ns now, guard_note note, const std::str
     link_since_ = now;
     break;
   case guard_note::link_back:
-    failed_at_ = 0; // such as "No such device"
+    if (!by_script_ || !retrying_add_)
+      forget_add_failure(); // such as "No such device"
     link_up_ = true;
     link_since_ = now;
     break;
   case guard_note::failed:
-    failed_at_ = now;
-    failure_ = detail;
+    on_ = false;
+    add_failure_ = detail;
+    // A note that crossed the release belongs to the hold that has just ended.
+    if (!std::exchange(retrying_add_, true) && (told_ == word::hold || now >= add_failure_until_))
+      ++failed_holds_;
+    break;
+  case guard_note::remove_failed:
+    remove_failure_ = detail;
+    break;
+  case guard_note::remove_recovered:
+    remove_failure_.clear();
     break;
   default:
     break;
@@ -219,8 +244,10 @@ std::string vip_lease::trouble(mono_ns now) const {
   // moves when all links return together.
   if (link_lost_ && !link_up_)
     return link_why_;
-  if (failed_at_ != 0 && now - failed_at_ < timing_.failure_memory)
-    return failure_;
+  if (!remove_failure_.empty())
+    return remove_failure_;
+  if (retrying_add_ || now < add_failure_until_)
+    return add_failure_;
   if (apart_)
     return "the holder of the virtual IP does not respond on this node's interface: they are not on the same "
            "layer 2 network. Connect them, or use a load balancer";

@@ -19,7 +19,10 @@ struct vip_timing {
   mono_ns margin = 50'000'000;
   mono_ns link_hold_down = 300'000'000;    ///< a link that is gone for so long counts as lost (VIP-15)
   mono_ns link_settle = 1'000'000'000;     ///< and as back once it has stood for so long
-  mono_ns failure_memory = 10'000'000'000; ///< how long a refused add or a failed script counts (VIP-10)
+  /// How long a failed add counts once the member has stopped trying (VIP-10). Only a holder may run it, so a member can
+  /// recover only by getting the role again. The time doubles with each hold in a row that ends in a failure.
+  mono_ns failure_memory = 10'000'000'000;
+  int most_doublings = 5;
   mono_ns guard_settle = 1'000'000'000; ///< a dead guard counts as trouble until the next one lived so long
   mono_ns kernel_drop = 2'500'000'000;  ///< from the last renewal until the kernel has surely dropped it
   /// From the release until the operator's script has ended, or was killed.
@@ -91,6 +94,8 @@ public:
   [[nodiscard]] bool link_up() const { return link_up_; }
   /// Whether another member may hand the address over to this one: no trouble, and a link that has settled.
   [[nodiscard]] bool fit(mono_ns now) const { return trouble(now).empty() && link_up_ && !link_lost_; }
+  /// No add has succeeded since one failed, however long ago.
+  [[nodiscard]] bool last_add_failed() const { return failed_holds_ > 0; }
   [[nodiscard]] const msg::lease_state& last_lease() const { return lease_; }
 
 private:
@@ -98,6 +103,7 @@ private:
   void let_go(mono_ns now, actions& out);
   void surely_off(actions& out);
   void forget_hold();
+  void forget_add_failure();
   [[nodiscard]] std::uint64_t next_order(mono_ns now);
   [[nodiscard]] bool may_hold(mono_ns now) const;
   [[nodiscard]] mono_ns deadline() const { return lease_.until_us * 1000 - timing_.margin; }
@@ -135,8 +141,11 @@ private:
   std::string link_why_;
   mono_ns link_since_ = 0;
   bool link_lost_ = false; ///< past the hold-down, and not yet settled again
-  mono_ns failed_at_ = 0;
-  std::string failure_;
+  std::string add_failure_;
+  bool retrying_add_ = false; ///< an add of the current hold has failed, and none has succeeded since
+  int failed_holds_ = 0;      ///< in a row
+  mono_ns add_failure_until_ = 0;
+  std::string remove_failure_; ///< empty: no removal is failing
   mono_ns guard_lost_at_ = 0;
   mono_ns off_at_ = 0;
   mono_ns guard_ready_at_ = 0;

@@ -121,10 +121,13 @@ void vip_impl::on_note(const to_daemon::note& note) {
     say(info, "vip_link_back", vip_change::link_back);
     break;
   case guard_note::failed:
+  case guard_note::remove_failed:
     if (counts_.last_error != detail)
       say(err, "vip_failed", vip_change::failed);
     counts_.last_error = detail;
     break;
+  case guard_note::adding:
+  case guard_note::remove_recovered:
   case guard_note::none:
     break;
   }

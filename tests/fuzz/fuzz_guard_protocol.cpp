@@ -19,7 +19,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (const auto heard = decode_to_daemon(packet)) {
     require(size <= max_guard_packet && encode(*heard) == packet);
     if (const auto* note = std::get_if<to_daemon::note>(&*heard))
-      require(note->what <= guard_note::announced);
+      require(note->what <= guard_note::remove_recovered);
   }
   return 0;
 }

@@ -76,9 +76,13 @@ void address_guard::handle(const to_guard::configure& m) {
   if (address_ && m == config_) { // a new life of the daemon's actor: nothing changes for the address
     if (!owed_.empty()) {         // the removal is still under way: the daemon hears of its end
       once_off_ = {{guard_act::tell_daemon, guard_note::released}};
-    } else if (rules_.stands() || !rules_.holding()) { // otherwise an add is under way, which tells it
-      tell(rules_.holding() ? guard_note::held : guard_note::released, {});
+    } else if (!rules_.holding()) {
+      tell(guard_note::released, {});
     }
+    if (rules_.holding())
+      tell(rules_.stands() ? guard_note::held : guard_note::adding, {});
+    if (removal_fails())
+      tell(guard_note::remove_failed, failure_);
     if (!link_.usable())
       tell(guard_note::link_lost, detail_of(guard_note::link_lost));
     return;
@@ -150,8 +154,8 @@ bool address_guard::add() {
   if (over != 0)
     remember(); // only on a change: a worker killed while it writes leaves its heir without the address
   if (!config_.script.empty()) {
-    // One script runs at a time: settle() starts the add when no removal is left.
-    add_wanted_ = !(script_.running() && script_.action() == "add" && !script_.cancelled());
+    if (!script_.running() || script_.action() != "add" || script_.cancelled())
+      add_by_script(rules_.add_fails() && already("add", config_));
     settle();
     return false;
   }
@@ -166,6 +170,16 @@ bool address_guard::add() {
   }
   rules_.added();
   return true;
+}
+
+/// One script runs at a time: settle() starts the add when no removal is due.
+void address_guard::add_by_script(bool from_scratch) {
+  rules_.adding_by_script();
+  tell(guard_note::adding, {});
+  add_wanted_ = true;
+  from_scratch_ = from_scratch;
+  if (from_scratch)
+    owe(config_);
 }
 
 std::string address_guard::detail_of(guard_note note) const {

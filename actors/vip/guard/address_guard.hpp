@@ -41,6 +41,7 @@ public:
   [[nodiscard]] bool manages(std::string_view cidr) const;
   /// An address may be on the interface.
   [[nodiscard]] bool busy() const { return rules_.holding() || script_.running() || !owed_.empty(); }
+  [[nodiscard]] bool removal_fails() const;
   [[nodiscard]] bool done() const { return done_; }
   [[nodiscard]] bool lacks_link() const { return address_ && !link_.usable(); }
   [[nodiscard]] int link_index() const { return link_.index; }
@@ -54,6 +55,8 @@ private:
   /// Puts the address on. False: it is not on, so the rest of the list must not be done. A script's add
   /// always answers false, because it takes its time; on_script() goes on when it has ended.
   bool add();
+  /// `from_scratch`: the script's `remove` runs first.
+  void add_by_script(bool from_scratch);
   void remove();
   void owe(const to_guard::configure& what);
   void settled();
@@ -74,6 +77,8 @@ private:
   void on_script();
   void on_removed(const script_result& result);
   void on_added(const script_result& result);
+  /// Whether the `remove` that has just ended can have failed merely because the address was gone.
+  [[nodiscard]] bool had_nothing_to_remove(bool failed_before);
   /// Whether the script's work is done before it runs: add: the address is on this host; remove: it is not.
   [[nodiscard]] bool already(const std::string& action, const to_guard::configure& what);
   bool start_script(const std::string& action, const to_guard::configure& what);
@@ -90,11 +95,16 @@ private:
   mono_ns script_began_ = 0;
   bool nothing_to_do_ = false; ///< already() when the running script was started
   bool put_on_since_ = false;  ///< the address appeared since the last `remove` began
+  bool from_scratch_ = false;  ///< a `remove` preceded the current `add`
+  /// The script, once it has exited 0 without the address on this host: its absence explains no failure.
+  std::string tolerant_script_;
   /// An address that must be off, and may still be on.
   struct removal {
     to_guard::configure what; ///< how it was put on
     mono_ns due = 0;          ///< when to try
     int repeats = 0;          ///< tries after the daemon's end
+    int failures = 0;
+    bool script_failed = false; ///< by its exit status or time limit, so it may have done a part of its work
   };
   std::vector<removal> owed_;
   guard_rules::actions once_off_; ///< what follows when nothing is owed any more

@@ -86,6 +86,8 @@ void address_guard::on_netlink(const netlink_event& event) {
     watch_->look_soon();
   switch (event.kind) {
   case what::address_deleted:
+    if (!config_.script.empty() && !rules_.stands())
+      break; // an add is due anyway, and the script's own `remove` must not cause another
     if (event.address.index == link_.index && event.address.address.kind == address_->kind &&
         event.address.address.bytes == address_->bytes && !surely_stands())
       perform(rules_.address_deleted(mono_now()));

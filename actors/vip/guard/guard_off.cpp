@@ -15,8 +15,7 @@ namespace holdfast::vip {
 
 namespace {
 
-constexpr mono_ns off_spacing = 1000 * mono_ms;
-/// Shorter, because the daemon is gone then: nobody has a right to the address any more.
+/// Short, because the daemon is gone then: nobody has a right to the address any more.
 constexpr mono_ns killed_spacing = 50 * mono_ms;
 /// A service manager kills a script once or twice; what dies more often dies of itself.
 constexpr int most_repeats = 20;
@@ -134,11 +133,16 @@ bool address_guard::take_off(const to_guard::configure& what) {
   return off || !worker_.missing_.empty();
 }
 
+bool address_guard::removal_fails() const {
+  return std::ranges::any_of(owed_, [](const removal& owed) { return owed.failures > 0; });
+}
+
 void address_guard::not_off(std::size_t which, bool killed) {
-  tell(guard_note::failed, failure_);
+  tell(guard_note::remove_failed, failure_);
   auto& owed = owed_[which];
+  ++owed.failures;
   if (worker_.daemon_open_) {
-    owed.due = mono_now() + off_spacing;
+    owed.due = mono_now() + retry_delay(owed.failures);
   } else if (killed && owed.repeats < most_repeats) {
     ++owed.repeats;
     owed.due = mono_now() + killed_spacing;
@@ -184,25 +188,35 @@ void address_guard::on_script() {
   // The keeper gives the worker time from here on: what follows the script takes its time as well.
   page_.script_until.store(mono_now(), std::memory_order_release);
   failure_ = fmt::format("{} {}: {}", script_for_.script, result->action, result->text);
+  if (result->end == script_end::done && (result->action == "add" || nothing_to_do_) && already("remove", script_for_))
+    tolerant_script_ = script_for_.script;
   if (result->action == "remove")
     on_removed(*result);
   else if (result->action == "add" && rules_.holding() && result->end != script_end::cancelled)
     on_added(*result);
 }
 
-/// A failed script counts as done when there was nothing to do: `ip addr del` and `ip addr add` fail then,
-/// and so do scripts made of them.
+/// A plain `ip addr del` fails if the address is gone, as at every start. After an earlier failure that explains nothing:
+/// the script may have deleted the address and then failed to withdraw its route. No retry brings a missing interface back.
+bool address_guard::had_nothing_to_remove(bool failed_before) {
+  if (!nothing_to_do_ || !already("remove", script_for_))
+    return false;
+  const auto link = netlink_->find_link(script_for_.interface);
+  return (link && link->index == 0) || (!failed_before && tolerant_script_ != script_for_.script);
+}
+
 void address_guard::on_removed(const script_result& result) {
   const auto owed = std::find_if(owed_.begin(), owed_.end(),
                                  [this](const removal& one) { return one.what == script_for_; });
   if (owed == owed_.end())
     return;
-  const bool idle = result.end == script_end::failed && nothing_to_do_ && already("remove", script_for_);
-  if (result.end == script_end::done || idle) {
+  const bool failed = result.end == script_end::failed;
+  if (result.end == script_end::done || (failed && had_nothing_to_remove(owed->script_failed))) {
     rules_.removal_took(mono_now() - script_began_, !nothing_to_do_);
     owed_.erase(owed);
     remember();
   } else {
+    owed->script_failed = owed->script_failed || failed || result.end == script_end::timed_out;
     // When the address was put on anew, a successor on this host has it and looks after it: no further try.
     not_off(static_cast<std::size_t>(owed - owed_.begin()),
             result.end == script_end::killed && !put_on_since_);
@@ -210,8 +224,10 @@ void address_guard::on_removed(const script_result& result) {
 }
 
 void address_guard::on_added(const script_result& result) {
-  const bool idle = result.end == script_end::failed && nothing_to_do_ && already("add", script_for_);
-  if (result.end != script_end::done && !idle)
+  // A plain `ip addr add` fails if the address is there, as when a link returns. A run without it decides.
+  if (result.end == script_end::failed && nothing_to_do_ && !from_scratch_)
+    return add_by_script(true);
+  if (result.end != script_end::done)
     return perform(rules_.add_failed(mono_now(), true));
   // An earlier removal that failed is void: the address is to be on now.
   if (std::erase_if(owed_, [this](const removal& owed) { return owed.what == script_for_; }) != 0)

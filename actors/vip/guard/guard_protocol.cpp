@@ -44,7 +44,7 @@ void layout(auto& field, wire::is<to_guard::find_owner> auto& m) {
   address_layout(field.fixed(m.nonce), m);
 }
 void layout(auto& field, wire::is<to_daemon::note> auto& m) {
-  field.within(m.what, guard_note::none, guard_note::announced).fixed(m.epoch);
+  field.within(m.what, guard_note::none, guard_note::remove_recovered).fixed(m.epoch);
   field.text(m.detail, longest_text, u16_length).fixed(m.order);
 }
 void layout(auto& field, wire::is<to_daemon::probe_result> auto& m) {

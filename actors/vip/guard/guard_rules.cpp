@@ -13,6 +13,10 @@ constexpr std::array<mono_ns, 6> opening{
 
 } // namespace
 
+mono_ns retry_delay(int failures) {
+  return (1000 * mono_ms) << std::clamp(failures - 1, 0, 3);
+}
+
 void guard_rules::start_announcing(mono_ns now) {
   announce_began_ = now;
   announced_ = 0;
@@ -50,6 +54,7 @@ guard_rules::actions guard_rules::hold(mono_ns now, mono_ns deadline, std::uint6
   holding_ = true;
   stands_ = false;
   stood_ = false;
+  add_failures_ = 0;
   restore_pending_ = false;
   renew_at_ = now + timing_.renew;
   start_announcing(now);
@@ -151,6 +156,7 @@ guard_rules::actions guard_rules::link(mono_ns now, bool usable, bool changed) {
 void guard_rules::added() {
   stands_ = true;
   stood_ = true;
+  add_failures_ = 0;
 }
 
 guard_rules::actions guard_rules::added_by_script(mono_ns now) {
@@ -170,7 +176,8 @@ guard_rules::actions guard_rules::add_failed(mono_ns now, bool by_script) {
     return {};
   stands_ = false;
   restore_pending_ = true;
-  restore_after_ = now + (by_script ? timing_.script_spacing : timing_.restore_spacing);
+  ++add_failures_;
+  restore_after_ = now + (by_script ? retry_delay(add_failures_) : timing_.restore_spacing);
   return {{guard_act::tell_daemon, guard_note::failed}};
 }
 

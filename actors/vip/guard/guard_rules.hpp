@@ -28,11 +28,13 @@ struct guard_timing {
   /// At most one answer to foreign claims, and one word about them, in this time: a loop in the network, or
   /// one host, can send tens of thousands a second.
   mono_ns reclaim_spacing = 1'000'000'000;
-  mono_ns restore_spacing = 200'000'000;  ///< at most one re-add after a foreign delete in this time
-  mono_ns script_spacing = 1'000'000'000; ///< a script that failed is not run again before
+  mono_ns restore_spacing = 200'000'000; ///< at most one re-add after a foreign delete in this time
   /// A deadline further off is a mistake of the daemon, for which the guard exists.
   mono_ns longest_hold = 60'000'000'000;
 };
+
+/// The wait before the next attempt after that many failures in a row: 1, 2, 4 and then always 8 s.
+[[nodiscard]] mono_ns retry_delay(int failures);
 
 enum class guard_act : std::uint8_t {
   add_address,    ///< with the kernel lifetime
@@ -54,9 +56,12 @@ enum class guard_note : std::uint8_t {
   claim_heard, ///< another MAC claims the address while we hold it
   link_lost,   ///< interface gone, down or without carrier
   link_back,
-  failed,    ///< the kernel refused; the daemon must not think that it holds
-  stray,     ///< somebody put it on while we do not hold it; it is off again
-  announced, ///< both forms were sent
+  failed,           ///< the kernel or the script refused to add it; the daemon must not think that it holds
+  stray,            ///< somebody put it on while we do not hold it; it is off again
+  announced,        ///< both forms were sent
+  adding,           ///< the script is adding it; it is not held until that has succeeded
+  remove_failed,    ///< the removal is repeated until remove_recovered
+  remove_recovered, ///< no failed removal is left, of any address
 };
 
 struct guard_action {
@@ -90,6 +95,8 @@ public:
   actions claim(mono_ns now);
   /// `usable`: up, with carrier. `changed`: the link has another MAC or interface index than before.
   actions link(mono_ns now, bool usable, bool changed);
+  /// The operator's script is about to run, so the address does not count as on until added_by_script().
+  void adding_by_script() { stands_ = false; }
   /// add_address worked. What follows it in its list of actions may be done.
   void added();
   /// The operator's script has put the address on, some time after add_address.
@@ -101,6 +108,8 @@ public:
   [[nodiscard]] bool holding() const { return holding_; }
   /// The address is held, and on the interface as far as the guard knows. Only then it is announced.
   [[nodiscard]] bool stands() const { return holding_ && stands_; }
+  /// The last add of this hold failed.
+  [[nodiscard]] bool add_fails() const { return holding_ && add_failures_ > 0; }
   [[nodiscard]] std::uint64_t epoch() const { return epoch_; }
   /// When the removal begins.
   [[nodiscard]] mono_ns deadline() const { return deadline_; }
@@ -117,6 +126,7 @@ private:
   bool stands_ = false;
   bool stood_ = false; ///< at some time of this hold
   bool link_usable_ = true;
+  int add_failures_ = 0; ///< in a row, during this hold
   std::uint64_t epoch_ = 0;
   mono_ns deadline_ = 0;
   mono_ns removal_span_ = 0;

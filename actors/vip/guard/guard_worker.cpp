@@ -107,6 +107,10 @@ void guard_worker::wait() {
     on_search();
   for (std::size_t i = 0; i < polled; ++i)
     guards_[i].poll(fds[first_watch + i].revents != 0);
+  if (removal_failed_ && std::ranges::none_of(guards_, &address_guard::removal_fails)) {
+    removal_failed_ = false;
+    tell(guard_note::remove_recovered, {});
+  }
   pet_keeper(mono_now());
 }
 
@@ -283,6 +287,7 @@ void guard_worker::report(const address_guard& from, guard_note what, const std:
     return;
   if (what == link_lost || what == link_back)
     link_lost_ = what == link_lost;
+  removal_failed_ = removal_failed_ || what == remove_failed;
   const bool paused = what == lapsed && pauses_.explains(from.rules().deadline());
   tell(what, paused ? std::string(lapsed_in_pause) : detail);
 }

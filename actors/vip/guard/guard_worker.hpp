@@ -69,7 +69,8 @@ private:
   mono_ns pet_at_ = 0;
   pause_detector pauses_;
   bool ready_said_ = false;
-  bool link_lost_ = false; ///< as last reported
+  bool link_lost_ = false;      ///< as last reported
+  bool removal_failed_ = false; ///< as last reported
   bool removal_abandoned_ = false;
   bool daemon_open_ = true;
 };

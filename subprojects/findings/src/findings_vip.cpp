@@ -31,6 +31,13 @@ private:
     out_.push_back({rule, how, member_.id, std::move(what), std::move(remedy)});
   }
 
+  [[nodiscard]] std::string remedy_for_trouble() const {
+    if (!vip_.script.empty() && vip_.trouble.starts_with(vip_.script + " "))
+      return "fix the script or the service that it calls; it must also exit 0 when it is repeated. A failed remove is "
+             "repeated until it succeeds, and a failed add whenever the member is active";
+    return "fix the cause named in the finding; the active role moves to a member that can hold the virtual IP";
+  }
+
   void look_at_guard() {
     const auto& guard = vip_.guard;
     if (const auto& missing = guard.missing; !missing.empty()) {
@@ -70,6 +77,10 @@ private:
     } else if (active && !vip_.holding && vip_.trouble.empty()) {
       add("address-not-held", severity::error, "is active but does not hold " + where_,
           "if this persists, check `holdfast vip status` and the vip_ events in its log");
+    } else if (active && !vip_.holding && !explained_) {
+      explained_ = true;
+      add("address-not-held", severity::error, "is active but does not hold " + where_ + ": " + vip_.trouble,
+          remedy_for_trouble());
     }
     if (vip_.counters.pauses > 0)
       add("address-history", severity::note,
@@ -100,9 +111,7 @@ private:
   void look_at_errors() {
     const auto& trouble = vip_.trouble;
     if (!trouble.empty() && !explained_)
-      add("address-unfit", severity::error, "cannot hold " + where_ + ": " + trouble,
-          "fix the cause named in the finding; the active role moves to a member that can hold the virtual "
-          "IP");
+      add("address-unfit", severity::error, "cannot hold " + where_ + ": " + trouble, remedy_for_trouble());
     if (const auto& error = vip_.last_error; !error.empty() && error != trouble)
       add("address-history", severity::note, "last error from the kernel or the script: " + error,
           "no action needed if it has been fixed since");

@@ -1,6 +1,7 @@
 #include "tools/holdfast/commands/member_session.hpp"
 
 #include "tools/client/documents/json_access.hpp"
+#include "tools/client/documents/printable.hpp"
 #include "util/http_status.hpp"
 
 #include <utility>
@@ -209,10 +210,49 @@ document post_role_change(context& c, const std::string& path, const std::string
   return result;
 }
 
+/// A script takes its time and may fail, so the new active member has not taken over until it holds the virtual IP.
+void await_address(context& c, const value& peer) {
+  const auto name = name_of_member(peer);
+  const auto member = session_with(c, peer, std::chrono::seconds(2));
+  // The time limits of a `remove` and of an `add`, and some more.
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(25);
+  std::string reason;
+  do {
+    document vip;
+    try {
+      vip = member->get("system/vip");
+    } catch (const failure& lost) {
+      reason = lost.what();
+    }
+    if (vip.IsObject()) {
+      if (flag(vip, "Holding") || text(vip, "Mode") != "script")
+        return;
+      if (const auto trouble = text(vip, "Trouble"); !trouble.empty())
+        throw failure{name + " became active, but does not hold the virtual IP: " + printable(trouble) +
+                      "\nThe role moves on if another member can hold it: see holdfast status"};
+      reason = "its script has not finished, or the role has moved again";
+    }
+    c.server().pause(std::chrono::milliseconds(50));
+  } while (std::chrono::steady_clock::now() < deadline);
+  throw failure{name + " became active, but has not confirmed that it holds the virtual IP: " + reason +
+                "\nSee holdfast status"};
+}
+
 } // namespace
 
 void change_role(context& c, const std::string& path, const std::string& body, const std::string& why) {
-  c.print(post_role_change(c, path, body, why));
+  const auto active = post_role_change(c, path, body, why);
+  document peers;
+  try {
+    if (active.IsString())
+      peers = c.server().members();
+  } catch (const failure& error) {
+    c.warnings()(std::string("the role has moved, but the virtual IP was not checked: ") + error.what());
+  }
+  for (rapidjson::SizeType at = 0; peers.IsArray() && at < peers.Size(); ++at)
+    if (text(peers[at], "ConsensusID") == active.GetString() && !text(peers[at], "VirtInterfaceScript").empty())
+      await_address(c, peers[at]);
+  c.print(active);
 }
 
 void prepare_to_leave(context& c, const value& peer) {

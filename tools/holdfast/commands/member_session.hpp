@@ -22,6 +22,7 @@ namespace holdfast::cli {
                                                     std::chrono::seconds limit);
 
 /// Posts a role change and prints the response. If the server responds before the role has moved, waits for the move.
+/// Throws failure unless the address script of the new active member, if it has one, succeeds.
 void change_role(context& c, const std::string& path, const std::string& body, const std::string& why = {});
 /// Moves the active role off a member that is reached only through the virtual IP, which it would give up before it responds.
 void prepare_to_leave(context& c, const value& peer);
