@@ -63,6 +63,7 @@ void client_connection::close() {
   error_code ec;
   timer_.cancel();
   resolver_.cancel();
+  dialer_.cancel();
   if (stream_)
     stream_->next_layer().close(ec);
 }
@@ -94,9 +95,9 @@ void client_connection::arm() {
   });
 }
 
-asio::awaitable<client_failure> client_connection::connect_tcp(std::string host, std::uint16_t port) {
+asio::awaitable<client_failure> client_connection::resolve(std::string host, std::uint16_t port,
+                                                           dialer::endpoints& ends) {
   error_code ec;
-  std::vector<tcp::endpoint> ends;
   const auto literal = asio::ip::make_address(host, ec);
   if (!ec) {
     const auto target = dial_target({literal.to_string(), port}); // a test may put a proxy in between
@@ -110,40 +111,33 @@ asio::awaitable<client_failure> client_connection::connect_tcp(std::string host,
   } else {
     const auto found =
         co_await resolver_.async_resolve(host, std::to_string(port), redirect_error(use_awaitable, ec));
-    if (ec)
+    if (ec || timed_out_)
       co_return fail(client_error::resolve, "cannot resolve " + host + ": " + ec.message());
-    for (const auto& entry : found)
-      ends.push_back(entry.endpoint());
+    ends = endpoints_of(found);
   }
-  auto& socket = stream_->next_layer();
-  for (const auto& end : ends) {
-    error_code ignored;
-    socket.close(ignored);
-    socket.open(end.protocol(), ec);
-    if (!ec && !options_->bind_ip.empty())
-      socket.bind({asio::ip::make_address(options_->bind_ip, ignored), 0}, ec);
-    if (!ec)
-      co_await socket.async_connect(end, redirect_error(use_awaitable, ec));
-    if (!ec || timed_out_)
-      break;
-  }
-  if (ec)
-    co_return fail(kind_of(ec),
-                   "cannot connect to " + host + " port " + std::to_string(port) + ": " + ec.message());
-  socket.set_option(tcp::no_delay(true), ec);
   co_return client_failure{};
 }
 
-asio::awaitable<client_failure> client_connection::connect(http_url where) {
+asio::awaitable<client_failure> client_connection::connect(http_url where, dialer::endpoints& untried) {
   const auto& host = where.host;
-  auto failed = co_await connect_tcp(host, where.port);
-  if (failed)
-    co_return failed;
+  auto ends = std::exchange(untried, {});
+  if (ends.empty()) {
+    auto failed = co_await resolve(host, where.port, ends);
+    if (failed)
+      co_return failed;
+  }
+  auto ec = co_await dialer_.connect(stream_->next_layer(), ends, options_->bind_ip);
+  if (ec)
+    co_return fail(kind_of(ec),
+                   "cannot connect to " + host + " port " + std::to_string(where.port) + ": " + ec.message());
+  stream_->next_layer().set_option(tcp::no_delay(true), ec);
   SSL* ssl = stream_->native_handle();
   prepare_client(ssl, *options_, where);
-  error_code ec;
   co_await stream_->handshake(tls_stream::client, ec);
   if (ec) {
+    // The kernel accepts connections also for a daemon that hangs.
+    ends.erase(ends.begin() + static_cast<std::ptrdiff_t>(dialer_.reached()));
+    untried = std::move(ends);
     const auto verdict = SSL_get_verify_result(ssl);
     const std::string why = verdict == X509_V_OK ? ec.message() : X509_verify_cert_error_string(verdict);
     co_return fail(client_error::tls, "TLS with " + host + " failed: " + why);

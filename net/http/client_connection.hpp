@@ -1,6 +1,7 @@
 // One connection of the HTTPS client. Internal to this folder.
 #pragma once
 
+#include "net/dialer.hpp"
 #include "net/http/http_client.hpp"
 #include "net/tls/tls_context.hpp"
 #include "net/tls/tls_stream.hpp"
@@ -24,8 +25,9 @@ public:
   client_connection(asio::any_io_executor executor, tls_context_ptr context,
                     std::shared_ptr<const http_client_options> options, std::uint64_t generation);
 
-  /// Everything up to the end of the handshake.
-  asio::awaitable<client_failure> connect(http_url where);
+  /// Everything up to the end of the handshake, with one of the `untried` addresses, or else with any of the host. If the
+  /// handshake breaks off or takes too long, leaves the other addresses in `untried`; otherwise none.
+  asio::awaitable<client_failure> connect(http_url where, dialer::endpoints& untried);
   /// Sends the request and reads the answer's head into `head`; with body_source each piece gets `step`.
   asio::awaitable<client_failure> exchange(const client_request& request, const std::string& host_header,
                                            std::chrono::milliseconds step, client_response& head);
@@ -60,7 +62,7 @@ public:
 private:
   using response_parser = boost::beast::http::response_parser<boost::beast::http::buffer_body>;
 
-  asio::awaitable<client_failure> connect_tcp(std::string host, std::uint16_t port);
+  asio::awaitable<client_failure> resolve(std::string host, std::uint16_t port, dialer::endpoints& ends);
   asio::awaitable<bool> write(std::string_view bytes);
   asio::awaitable<bool> write_request(const client_request& request, const std::string& host_header);
   asio::awaitable<bool> write_pieces(const client_request& request, std::chrono::milliseconds step);
@@ -75,6 +77,7 @@ private:
   std::uint64_t generation_;
   std::optional<tls_stream> stream_;
   tcp::resolver resolver_;
+  dialer dialer_;
   asio::steady_timer timer_;
   clock::time_point deadline_ = clock::time_point::max();
   clock::time_point armed_for_ = clock::time_point::max();

@@ -226,12 +226,17 @@ void http_client::state::clean_later() {
 asio::awaitable<http_client::state::opened>
 http_client::state::dial(http_url where, clock_type::time_point end, std::shared_ptr<client_cancel> cancel) {
   opened result;
-  result.connection = std::make_shared<client_connection>(executor, context, options, generation);
-  arm(cancel, result.connection);
-  result.connection->set_deadline(std::min(end, clock_type::now() + options->connect_time));
   auto& calls = unconnected[key_of(where)];
   ++calls.dialling;
-  result.failure = co_await result.connection->connect(where);
+  dialer::endpoints untried;
+  do {
+    result.connection = std::make_shared<client_connection>(executor, context, options, generation);
+    arm(cancel, result.connection);
+    result.connection->set_deadline(std::min(end, clock_type::now() + options->connect_time));
+    auto failed = co_await result.connection->connect(where, untried);
+    if (!failed || !result.failure) // the first failure says most: that address accepted the connection
+      result.failure = std::move(failed);
+  } while (!untried.empty() && clock_type::now() < end && !(cancel && cancel->cancelled()));
   --calls.dialling;
   calls.wake_one();
   if (!result.connection->fingerprint().empty())

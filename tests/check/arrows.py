@@ -23,7 +23,7 @@ TOP_LEVEL = {"actors", "messages", "net", "tests", "tools", "subprojects", "docs
 # The folders of actors/api from the lowest up. Each sees itself and what stands in an earlier line; those of one
 # line do not see each other. Files beside the folders stand above them all.
 API_FOLDERS = [["http"], ["access", "web"], ["forward"], ["objects"], ["files"], ["events"], ["system"],
-               ["console", "etcd", "fast", "keys", "locks", "rebar"]]
+               ["console", "etcd", "fast", "keys", "locks", "rebar", "stopping"]]
 GENERIC_API = r"actors/api/(?!rebar/)|actors/serving/|subprojects/objects/(?!tests/)"
 # What other components may use of CAF. Its later releases changed the rest.
 CAF_INTERFACE = ("actor actor_addr actor_cast actor_config actor_id actor_system anon_send anon_send_exit atom atom_constant detached "
@@ -86,8 +86,8 @@ def allowed(source, dest):
         return dest in ("messages", "actors/runtime", "actors/protocol", "net")
     if source in ("tools/holdfastd", "tools/bench"):
         return dest != "tests"
-    if source == "tools/agent":  # it is linked statically
-        return False
+    if source == "tools/agent":  # its static link admits only net/dialer.cpp
+        return dest == "net"
     if source.startswith("tools/"):
         return dest in ("messages", "net", "tools/version") or dest.removeprefix("tools/") in TOOLS.get(source, "").split()
     return False

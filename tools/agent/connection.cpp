@@ -1,8 +1,9 @@
 #include "tools/agent/connection.hpp"
 
+#include "net/dialer.hpp"
 #include "tools/agent/host.hpp"
 
-#include <boost/asio/connect.hpp>
+#include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/ssl/stream.hpp>
@@ -92,6 +93,7 @@ private:
     error_code failure;
     const auto run_handlers = [&] {
       error_code ignored;
+      dialer_.cancel();
       link.next_layer().close(ignored);
       io_.run();
     };
@@ -113,16 +115,20 @@ private:
 
   std::unique_ptr<stream> connect(const std::string& server_name, steady_clock::time_point deadline) {
     error_code failure;
-    const auto addresses = asio::ip::tcp::resolver(io_).resolve(host_, port_, {}, failure);
+    auto addresses = net::endpoints_of(asio::ip::tcp::resolver(io_).resolve(host_, port_, {}, failure));
     if (failure)
       throw no_response(url_ + ": " + failure.message());
     auto link = std::make_unique<stream>(io_, tls_);
-    // An address that drops packets must not hide the others of its name.
-    const auto address =
-        std::next(addresses.begin(), static_cast<std::ptrdiff_t>(next_address_++ % addresses.size()))
-            ->endpoint();
-    await(*link, std::min(deadline, steady_clock::now() + connect_time),
-          [&](auto done) { link->next_layer().async_connect(address, done); });
+    next_address_ %= addresses.size();
+    std::ranges::rotate(addresses, addresses.begin() + static_cast<std::ptrdiff_t>(next_address_));
+    await(*link, std::min(deadline, steady_clock::now() + connect_time), [&](auto done) {
+      asio::co_spawn(io_, dialer_.connect(link->next_layer(), addresses),
+                     [done](const std::exception_ptr& thrown, const error_code& result) {
+                       done(thrown ? error_code(asio::error::no_memory) : result);
+                     });
+      io_.poll_one(); // starts it, so that it can be cancelled
+    });
+    next_address_ += dialer_.reached() + 1; // if the handshake fails, the next attempt begins with another address
     detect_dead_peer(link->next_layer().native_handle());
     if (!server_name.empty())
       SSL_set_tlsext_host_name(link->native_handle(), server_name.c_str());
@@ -156,6 +162,7 @@ private:
   std::string authority_;
   std::string prefix_;
   std::size_t next_address_ = 0;
+  net::dialer dialer_;
   asio::io_context io_;
   asio::ssl::context tls_{asio::ssl::context::tls_client};
   std::unique_ptr<stream> kept_;

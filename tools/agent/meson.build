@@ -11,7 +11,7 @@ agent_dep = declare_dependency(link_with: agent_lib, include_directories: root_i
 
 # The runtimes of sanitizers and of the fuzzer cannot be linked statically.
 instrumented = get_option('b_sanitize') != 'none'
-agent_exe = executable('holdfast-agent', 'main.cpp', '../../net/asio_library.cpp',
+agent_exe = executable('holdfast-agent', 'main.cpp', '../../net/asio_library.cpp', '../../net/dialer.cpp',
   subproject('util').get_variable('json_reader_sources'), instrumented ? agent_sources : [],
   link_with: instrumented ? [] : agent_lib, include_directories: root_inc,
   link_args: get_option('fuzz') ? [] : ['-static', '-s'],

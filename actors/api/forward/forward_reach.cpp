@@ -4,11 +4,11 @@
 #include "actors/api/forward/request_forwarder.hpp"
 
 #include "actors/runtime/clock.hpp"
+#include "net/dialer.hpp"
 #include "net/peer/dial_map.hpp"
 #include "net/resolver.hpp"
 
 #include <boost/asio/ip/tcp.hpp>
-#include <boost/asio/redirect_error.hpp>
 #include <boost/asio/this_coro.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
@@ -24,21 +24,21 @@ boost::asio::awaitable<bool> port_is_shut(net::net_address meant, std::string ow
                                           std::chrono::milliseconds limit) {
   namespace ip = boost::asio::ip;
   const auto loop = co_await boost::asio::this_coro::executor;
-  if (const auto known = net::last_resolved(meant.ip, own_ip); !known.empty())
-    meant.ip = known.front();
-  const auto target = net::dial_target(meant);
-  const auto socket = std::make_shared<ip::tcp::socket>(loop);
-  boost::system::error_code failed;
-  const ip::tcp::endpoint there(ip::make_address(target.ip, failed), target.port);
-  if (!failed)
-    socket->open(there.protocol(), failed);
-  if (failed) // that says nothing of the other member
-    co_return false;
-  socket->bind({ip::make_address(own_ip, failed), 0}, failed); // else the system chooses
+  net::dialer::endpoints addresses;
+  for (const auto& known : net::last_resolved(meant.ip, own_ip)) {
+    const auto target = net::dial_target({known, meant.port});
+    boost::system::error_code invalid;
+    if (const auto address = ip::make_address(target.ip, invalid); !invalid)
+      addresses.emplace_back(address, target.port);
+  }
+  const auto dialer = std::make_shared<net::dialer>();
   runtime::timer timer(loop, limit);
-  timer.async_wait([socket](boost::system::error_code ignored) { socket->close(ignored); });
-  co_await socket->async_connect(there, boost::asio::redirect_error(boost::asio::use_awaitable, failed));
-  co_return failed.failed();
+  timer.async_wait([dialer](boost::system::error_code) { dialer->cancel(); });
+  ip::tcp::socket socket(loop);
+  const auto failed = co_await dialer->connect(socket, addresses, own_ip);
+  // A lack of addresses or descriptors here says nothing of the other member.
+  co_return failed && !addresses.empty() && failed != boost::asio::error::no_descriptors &&
+      failed.value() != ENFILE;
 }
 
 } // namespace

@@ -1,9 +1,10 @@
 #include "tools/holdfast/etcd/grpc_channel.hpp"
 
+#include "net/dialer.hpp"
 #include "net/tls/pem.hpp"
 #include "util/text_input.hpp"
 
-#include <boost/asio/connect.hpp>
+#include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/ssl.hpp>
@@ -181,9 +182,12 @@ public:
         asio::ip::tcp::resolver{io_}.resolve(address.host, std::to_string(address.port), error);
     if (error)
       throw grpc_failure{grpc_cause::unreachable, error.message()};
-    asio::async_connect(
-        stream_.next_layer(), endpoints,
-        [this](const error_code& result, const asio::ip::tcp::endpoint&) { result_ = result; });
+    asio::co_spawn(io_, dialer_.connect(stream_.next_layer(), net::endpoints_of(endpoints)),
+                   [this](const std::exception_ptr& thrown, const error_code& result) {
+                     if (thrown)
+                       std::rethrow_exception(thrown);
+                     result_ = result;
+                   });
     wait(grpc_cause::unreachable);
     stream_.next_layer().set_option(asio::ip::tcp::no_delay(true), error);
     if (address.tls)
@@ -312,6 +316,7 @@ private:
   }
 
   options& options_;
+  net::dialer dialer_;
   asio::io_context io_;
   std::array<std::uint8_t, std::size_t{64} << 10> input_{};
   std::string output_;
