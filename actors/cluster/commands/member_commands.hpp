@@ -4,6 +4,7 @@
 
 #include "actors/cluster/commands/command_runner.hpp"
 #include "actors/cluster/hand_over.hpp"
+#include "actors/cluster/upkeep/file_calls.hpp"
 
 namespace holdfast::cluster {
 
