@@ -4,6 +4,7 @@
 #include "crypto/openssl_text.hpp"
 #include "crypto/random.hpp"
 #include "net/tls/api_ca.hpp"
+#include "net/tls/ca_limits.hpp"
 #include "net/tls/generated_certificate.hpp"
 #include "net/tls/pem.hpp"
 #include "net/tls/signature.hpp"
@@ -197,14 +198,15 @@ struct certificate_order {
   certificate_names names{};
   std::chrono::hours validity = ten_years;
   std::optional<int> path_length{}; ///< set for a CA
+  std::vector<std::string> limits{};
 };
 
 certificate_order server_order(const certificate_names& names, std::chrono::hours validity = ten_years) {
   return {names.dns.empty() ? "holdfast" : names.dns.back().substr(0, 64), names, validity};
 }
 
-certificate_order ca_order(std::string common_name, int path_length) {
-  return {std::move(common_name), {}, 10 * ten_years, path_length};
+certificate_order ca_order(std::string common_name, int path_length, std::vector<std::string> limits = {}) {
+  return {std::move(common_name), {}, 10 * ten_years, path_length, std::move(limits)};
 }
 
 key_ptr generate_api_key() {
@@ -247,6 +249,8 @@ x509_ptr sign_certificate(const certificate_order& order, const key_ptr& key, X5
   add(NID_authority_key_identifier, "keyid:always");
   if (const auto alternatives = subject_names(order.names); !alternatives.empty())
     add(NID_subject_alt_name, alternatives);
+  if (!order.limits.empty())
+    add(NID_name_constraints, name_constraints(order.limits));
   if (X509_sign(cert.get(), issuer_key.get(), EVP_sha256()) == 0)
     fail_certificate("cannot sign the API certificate");
   return cert;
@@ -262,10 +266,17 @@ pem_pair make_self_signed(const certificate_names& names, std::chrono::hours val
   return sign_self(generate_api_key(), names, validity);
 }
 
-pem_pair make_api_ca() {
+pem_pair make_api_ca(const std::vector<std::string>& limits) {
   const auto key = generate_api_key();
-  const auto order = ca_order(std::string(api_ca_name) + random_hex(8), 0);
+  const auto order = ca_order(std::string(api_ca_name) + random_hex(8), 0, limits);
   return to_pem(sign_certificate(order, key, nullptr, key).get(), key.get());
+}
+
+std::string endorse(const pem_pair& ca, const pem_pair& other) {
+  const auto order = ca_order(read_certificate(other.cert).info().subject, 0, limits_of(other.cert));
+  return to_pem(sign_certificate(order, read_pem_key(other.key, "the API CA's key"),
+                                 read_certificate(ca.cert).handle(), read_pem_key(ca.key, "the issuer's key"))
+                    .get());
 }
 
 std::string make_node_ca(const std::string& node_key) {
@@ -278,15 +289,13 @@ pem_pair issue_certificate(const pem_pair& ca, const certificate_names& names, c
   const auto issuer = read_certificate(ca.cert);
   const auto issuer_key = read_pem_key(ca.key, "the API CA's key");
   const auto own_key = key.empty() ? generate_api_key() : read_pem_key(key, "the certificate's key");
-  auto out =
-      to_pem(sign_certificate(server_order(names), own_key, issuer.handle(), issuer_key).get(), own_key.get());
+  const auto order = server_order(names_within(limits_of(ca.cert), names));
+  auto out = to_pem(sign_certificate(order, own_key, issuer.handle(), issuer_key).get(), own_key.get());
   if (node_ca.empty()) {
     out.cert += ca.cert;
     return out;
   }
-  const auto cross = sign_certificate(ca_order(issuer.info().subject, 0), issuer_key,
-                                      read_certificate(node_ca).handle(), own_key);
-  out.cert += to_pem(cross.get()) + node_ca;
+  out.cert += endorse({node_ca, out.key}, ca) + node_ca;
   return out;
 }
 
@@ -296,6 +305,10 @@ bool names_api_ca(const std::string& pem) {
 
 bool names_issuer(const std::string& pem, const std::string& ca) {
   return read_once(pem, read_certificate).info().issuer == read_once(ca, read_certificate).info().subject;
+}
+
+bool names_other_api_ca(const std::string& pem, const std::string& ca) {
+  return names_api_ca(pem) && !names_issuer(pem, ca);
 }
 
 bool matches_any(const std::string& pem, const certificate_names& names) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "net/tls/api_certificate.hpp"
+#include "util/json_fields.hpp"
 
 #include <chrono>
 #include <filesystem>
@@ -21,11 +22,16 @@ struct public_certificates {
   std::string ca_state{};                       ///< none, pending, prepared or issuing; empty: not known
   std::string kept{};                           ///< see msg::api_ca_record
   std::string node_ca{};                        ///< see api_ca.hpp; may be empty
+  std::string successor{};                      ///< this and the next two: see msg::api_ca_record
+  std::string predecessor{};
+  std::string endorsement{};
 
   static void fields(auto& self, auto&& map) {
     map("Node", self.node, "Cluster", self.cluster, "Generated", self.generated);
     map("ClusterGenerated", self.cluster_generated, "CA", self.ca, "CAState", self.ca_state);
     map("Kept", self.kept, "NodeCA", self.node_ca);
+    map("Successor", json::if_set(self.successor), "Predecessor", json::if_set(self.predecessor));
+    map("Endorsement", json::if_set(self.endorsement));
   }
 };
 

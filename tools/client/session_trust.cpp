@@ -88,13 +88,15 @@ socket_target session::socket_to(const std::string& endpoint, const std::string&
                      (!settings_.fingerprints.empty() || !settings_.ca_file.empty());
   // The cluster reports no certificate for an older node of a pair, so only a pin for that address can verify it.
   const bool unreported = told.empty() && place_of(endpoint) != place_of(home_);
-  auto says = [config = settings_, known = known_, pinned = unreported ? memory_.load(endpoint) : known_node{},
-               named, unreported, endpoint, told](const std::string& shown, const std::string& authority) {
+  auto says = [config = settings_, known = known_,
+               pinned = unreported ? memory_.load(endpoint) : known_node{}, named, unreported, endpoint,
+               told](const std::string& shown, const std::string& authority) {
     if (!named && ((!told.empty() && shown == told) || pinned.believes(shown)))
       return std::string{};
     auto why = refusal_of(config, known, named, endpoint, shown, authority);
     if (!why.empty() && unreported && !pinned.met())
-      why = "its certificate is not known here; `holdfast -E " + util::shell_word(endpoint) + " info check` pins it";
+      why = "its certificate is not known here; `holdfast -E " + util::shell_word(endpoint) +
+            " info check` pins it";
     return why;
   };
   return {endpoint, std::move(what), settings_.insecure ? "" : settings_.ca_file, std::move(says)};
@@ -105,7 +107,8 @@ void session::after_answer(const std::string& address, const request& what, cons
   constexpr std::string_view warning_start = "299 - \"";
   for (const auto& [name, text] : answer.headers)
     if (name == "warning" && text.starts_with(warning_start) &&
-        (what.reports_overrides || !text.substr(warning_start.size()).starts_with(msg::override_warning_start)))
+        (what.reports_overrides ||
+         !text.substr(warning_start.size()).starts_with(msg::override_warning_start)))
       settings_.person.tell(
           "warning: " + printable(text.substr(warning_start.size(), text.size() - warning_start.size() - 1)));
   honours_keys_ = answer.header("server").rfind("holdfast", 0) == 0;
@@ -200,20 +203,32 @@ bool session::vouched_for(const std::string& shown) {
 
 /// The response comes from an unverified server, and is only evidence. If a pinned certificate has the key of `shown`, then
 /// only the holder of the pinned key can present `shown`. If a pinned CA has signed it, the server belongs to that cluster.
+/// A remembered CA also vouches for the one that has replaced it, which then takes its place among the pins. A CA that the user
+/// names does not, because it would stay trusted.
 bool session::accept_renewal(const std::string& address, std::string shown) {
   const bool given = address == home_ && !settings_.fingerprints.empty();
-  const auto told = json::decode<net::public_certificates>(how_->get_unverified(address, "system/cert/public"));
+  const auto told =
+      json::decode<net::public_certificates>(how_->get_unverified(address, "system/cert/public"));
   const auto is_pinned = [&](const std::string& pem) {
     const auto pin = net::pem_fingerprint(pem);
     return given ? settings_.fingerprints.contains(pin) : known_.believes(pin);
   };
+  const auto is_signed = [](const std::string& pem, const std::string& ca) {
+    return net::read_certificate(pem).signed_by(net::read_certificate(ca));
+  };
+  const auto has_pinned_ca = [&](const std::string& leaf) {
+    if (!told->ca.empty() && is_pinned(told->ca))
+      return is_signed(leaf, told->ca);
+    return !given && !told->predecessor.empty() && is_pinned(told->predecessor) &&
+           is_signed(told->endorsement, told->predecessor) && is_signed(leaf, told->endorsement);
+  };
   const auto proves = [&](const std::string& leaf, const std::vector<std::string>& earlier) {
     if (leaf.empty() || net::pem_fingerprint(leaf) != shown || is_pinned(leaf))
       return false;
-    const auto has_key = [&](const std::string& one) { return is_pinned(one) && net::have_same_key(one, leaf); };
-    return std::ranges::any_of(earlier, has_key) ||
-           (!told->ca.empty() && is_pinned(told->ca) &&
-            net::read_certificate(leaf).signed_by(net::read_certificate(told->ca)));
+    const auto has_key = [&](const std::string& one) {
+      return is_pinned(one) && net::have_same_key(one, leaf);
+    };
+    return std::ranges::any_of(earlier, has_key) || has_pinned_ca(leaf);
   };
   try {
     if (!told || !(proves(told->node, told->generated) || proves(told->cluster, told->cluster_generated)))

@@ -34,6 +34,9 @@ std::vector<std::string> certificate_warnings(const net::public_certificates& be
     out.emplace_back("the API CA is replaced: give every client a new file from `holdfast system certs export`");
   else if (!before.cluster.empty())
     out.emplace_back("the cluster certificate is replaced: give clients a new file from `holdfast system certs export`");
+  if (!before.successor.empty())
+    out.emplace_back("the prepared successor of the API CA is discarded, because every member had its key too: remove it "
+                     "from the clients' files");
   if (!before.cluster.empty() && net::is_operator_certificate(before.cluster))
     out.emplace_back("the installed cluster certificate is no longer used, because every member had its key: have it "
                      "revoked, and install one with a new key with `holdfast system certs set`");

@@ -4,6 +4,7 @@
 #include "crypto/trust_roots.hpp"
 #include "net/http/http_client.hpp"
 #include "net/tls/api_ca.hpp"
+#include "net/tls/ca_limits.hpp"
 #include "net/tls/generated_certificate.hpp"
 #include "net/tls/signature.hpp"
 #include "store/entry_kinds.hpp"
@@ -74,7 +75,7 @@ std::optional<msg::certificate_record> next_certificate(const msg::cluster_facts
   if (ca.is_issuing() && facts.global->load_balanced)
     add_names_of_members(facts, further);
   further.insert(further.end(), added_names.begin(), added_names.end());
-  const auto names = names_of_cluster(*facts.global, further);
+  const auto names = net::names_within(net::limits_of(ca.cert), names_of_cluster(*facts.global, further));
   const auto present = fingerprint_of_good(facts.certificate, names, ca, now);
   if (!present.empty() && present == facts.global->api_fingerprint)
     return std::nullopt;
@@ -82,7 +83,10 @@ std::optional<msg::certificate_record> next_certificate(const msg::cluster_facts
     return facts.certificate;
   if (ca.issues && ca.is_pending())
     return std::nullopt;
-  const auto key = facts.certificate.given ? std::string() : facts.certificate.key;
+  // Whoever had the key of a replaced CA had this key too.
+  const auto& last = facts.certificate;
+  const bool new_key = last.given || last.cert.empty() || (ca.issues && net::names_other_api_ca(last.cert, ca.cert));
+  const auto key = new_key ? std::string() : last.key;
   const auto made = ca.issues ? net::issue_certificate({ca.cert, ca.key}, names, key) : net::make_self_signed(names);
   return msg::certificate_record{.cert = made.cert, .key = made.key, .given = false};
 }

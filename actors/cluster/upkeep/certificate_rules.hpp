@@ -29,8 +29,8 @@ namespace holdfast::cluster {
 [[nodiscard]] bool is_locked(const msg::cluster_facts& facts);
 /// The record to write. Nothing outside a cluster, and while the present one will do or is locked. One that an
 /// operator gave stays, whatever it names; it is written again where the cluster's settings do not have its
-/// fingerprint. The API CA keeps the key, so that a client which has pinned an earlier certificate can verify the next.
-/// Throws net::tls_error.
+/// fingerprint. An API CA keeps the key of its own certificates, so that a client which has pinned an earlier one can verify the
+/// next. Throws net::tls_error.
 [[nodiscard]] std::optional<msg::certificate_record>
 next_certificate(const msg::cluster_facts& facts, std::chrono::system_clock::time_point now,
                  const std::vector<std::string>& added_names = {}, const msg::api_ca_record& ca = {});

@@ -3,10 +3,13 @@
 #include "actors/cluster/commands/settings_plans.hpp"
 #include "actors/cluster/upkeep/certificate_rules.hpp"
 #include "net/tls/api_ca.hpp"
+#include "net/tls/ca_limits.hpp"
 #include "net/tls/generated_certificate.hpp"
 #include "nodefiles/certificate_file.hpp"
 #include "store/certificate_names.hpp"
 #include "util/log_line.hpp"
+
+#include <fmt/ranges.h>
 
 namespace holdfast::cluster {
 
@@ -16,6 +19,21 @@ using boost::asio::awaitable;
 using namespace std::chrono_literals;
 
 constexpr auto certificate_read_limit = 2s;
+
+/// Addresses change after a CA is chosen, and its limits cannot follow.
+void report_names_outside(const std::string& ca, const msg::object_view& view, const msg::ha_state& state) {
+  const auto limits = net::limits_of(ca);
+  std::string reason;
+  if (!limits.empty()) {
+    const auto outside = net::names_outside(limits, net::names_among(msg::published_names(view, state)));
+    if (!outside.empty())
+      reason = fmt::format("the API CA may not issue for {}, so clients cannot verify the cluster there",
+                           fmt::join(outside, ", "));
+  }
+  msg::log_line("names_outside_api_ca")
+      .with("advice", "replace the API CA with one whose limits include them; operate/certificates.md has the steps")
+      .track(reason);
+}
 
 } // namespace
 
@@ -37,6 +55,7 @@ void cluster_certificate::follow_api_ca(const msg::object_view& view) {
     return;
   ca_ = *ca;
   config_.show_api_ca(ca_, msg::read_generated_certificates(view));
+  report_names_outside(ca_.cert, view, *known_.state);
 }
 
 void cluster_certificate::show(const msg::cluster_facts& facts) {
@@ -79,7 +98,7 @@ awaitable<msg::view_ptr> cluster_certificate::read_as_active() {
 }
 
 awaitable<void> cluster_certificate::generate_api_ca(msg::view_ptr view, msg::api_ca_record ca) {
-  const auto made = net::make_api_ca();
+  const auto made = net::make_api_ca(ca.limits);
   ca.cert = made.cert;
   ca.key = made.key;
   msg::transaction tx;

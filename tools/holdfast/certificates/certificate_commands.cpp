@@ -6,6 +6,7 @@
 #include "net/tls/signature.hpp"
 #include "store/certificate_names.hpp"
 #include "tools/client/documents/json_access.hpp"
+#include "tools/holdfast/certificates/ca_command.hpp"
 #include "tools/holdfast/commands/member_session.hpp"
 #include "util/http_status.hpp"
 
@@ -19,16 +20,6 @@ namespace {
 
 constexpr const char* certificate_names_path = "system/cert/names";
 
-/// Empty if the server's release lacks the route.
-net::public_certificates fetch_certificates(session& server) {
-  request what;
-  what.path = "system/cert/public";
-  const auto response = server.call_any(std::move(what));
-  if (http_status::is_error(response.status) && response.status != http_status::not_found)
-    throw failure{error_text(response)};
-  return json::decode<net::public_certificates>(response.body).value_or(net::public_certificates{});
-}
-
 std::string certificate_from(session& server, const std::string& pem) {
   if (pem.empty())
     throw failure{server.endpoint() + " cannot export its certificate: upgrade it, or use: holdfast system "
@@ -41,57 +32,6 @@ bool is_paired(session& server) {
   what.path = "system/standby";
   const auto response = server.call_any(std::move(what));
   return !http_status::is_error(response.status) && flag(parse_json(response.body, "the response"), "Paired");
-}
-
-bool lags_behind_ca(const net::public_certificates& shown) {
-  const auto lags = [&shown](const std::string& pem) {
-    return !pem.empty() && pem != shown.kept && !net::is_operator_certificate(pem) &&
-           !net::names_issuer(pem, shown.ca);
-  };
-  return shown.ca_state == "pending" ||
-         (shown.ca_state == "issuing" && (lags(shown.node) || lags(shown.cluster)));
-}
-
-/// Waits while the CA or its certificates are being replaced.
-net::public_certificates settled_certificates(session& server, bool must_issue = false) {
-  constexpr int most_tries = 150;
-  for (int tries = 0; tries < most_tries; ++tries) {
-    auto shown = fetch_certificates(server);
-    if (!lags_behind_ca(shown) && (!must_issue || (shown.ca_state == "issuing" && shown.kept.empty())))
-      return shown;
-    server.pause(std::chrono::milliseconds(100));
-  }
-  throw failure{server.endpoint() +
-                " has no certificates from the current API CA yet: see holdfast status, then repeat "
-                "the command"};
-}
-
-net::public_certificates change_api_ca(context& c, bool issues) {
-  request what;
-  what.method = "PUT";
-  what.path = "system/cert/ca";
-  what.body = msg::json_object().text("State", issues ? "issuing" : "prepared").take();
-  const auto response = c.server().call_any(std::move(what));
-  if (response.status == http_status::not_found || response.status == http_status::method_not_allowed)
-    throw failure{
-        "the active node runs a release before 0.5.0, which has no API CA: upgrade all members, then run "
-        "holdfast ha upgrade --finish"};
-  if (http_status::is_error(response.status))
-    throw failure{error_text(response)};
-  c.server().expect_new_members();
-  const auto peers = c.server().members();
-  for (const auto& peer : peers.GetArray()) {
-    try {
-      if (issues && peers.Size() > 1)
-        (void)settled_certificates(*session_with(c, peer, std::chrono::seconds(5)), true);
-    } catch (const failure& error) {
-      c.warnings()(name_of_member(peer) +
-                   " is not confirmed, and switches once it is running this release and has "
-                   "caught up: " +
-                   error.what());
-    }
-  }
-  return json::decode<net::public_certificates>(response.body).value_or(net::public_certificates{});
 }
 
 /// Prints all or nothing, because a client with a partial file would fail only after a failover.
@@ -118,6 +58,7 @@ void export_certificates(context& c, bool with_members) {
       !is_covered(front))
     add(front);
   add(own.ca);
+  add(own.successor);
   add(own.kept);
   if (own.cluster.empty())
     add_node(own);
@@ -204,21 +145,7 @@ void add_generated_certificate_commands(CLI::App& certs, context& c) {
     c.print(result);
   });
 
-  auto* ca = certs.add_subcommand("ca", "show the API CA, or switch an upgraded cluster or a node to it");
-  auto* use = ca->add_flag("--use")->description(
-      "issue all generated certificates from it; older exports stop working");
-  auto* prepare = ca->add_flag("--prepare")
-                      ->description("only create it, so that certs export includes it")
-                      ->excludes(use);
-  ca->callback([use, prepare, &c] {
-    const bool changes = use->count() + prepare->count() > 0;
-    const auto shown = changes ? change_api_ca(c, use->count() > 0) : settled_certificates(c.server());
-    const auto out = msg::json_object()
-                         .text("State", shown.ca_state.empty() ? "none" : shown.ca_state)
-                         .text("Fingerprint", shown.ca.empty() ? "" : net::pem_fingerprint(shown.ca))
-                         .take();
-    c.print(parse_json(out, "the response"));
-  });
+  add_ca_command(certs, c);
 }
 
 } // namespace holdfast::cli

@@ -1,7 +1,9 @@
 #include "tools/holdfastd/access/node_certificate.hpp"
 
+#include "crypto/certificate_memory.hpp"
 #include "net/http/http_client.hpp"
 #include "net/tls/api_ca.hpp"
+#include "net/tls/ca_limits.hpp"
 #include "net/tls/signature.hpp"
 #include "nodefiles/state_file.hpp"
 #include "store/enrolment_state.hpp"
@@ -61,6 +63,11 @@ std::vector<std::string> names_of_node(const settings& options, const msg::ha_st
     names.emplace_back(net::without_prefix(state.virt_addr));
   std::erase_if(names, [](const std::string& name) { return name.empty() || net::is_unspecified(name); });
   return names;
+}
+
+bool lacks_names(const std::string& chain, const std::vector<std::string>& names) {
+  return !net::covers(net::read_once(chain, net::read_certificate).info(),
+                      net::names_within(net::limits_of(chain), net::names_among(names)));
 }
 
 net::pem_pair load_node_certificate(const settings& options, const std::vector<std::string>& names) {
@@ -123,16 +130,15 @@ std::optional<net::pem_pair> renew_node_certificate(const settings& options, con
   const auto before = load_generated_certificates(options);
   if (std::ranges::count(before, served.cert) == 0)
     return std::nullopt;
-  // The node's CA has vouched for the revoked API CA, so clients must stop relying on it too.
-  if (!ca.cert.empty() && net::names_api_ca(served.cert) && !net::names_issuer(served.cert, ca.cert))
+  // The node's CA has vouched for the replaced API CA, so clients must stop relying on it too.
+  if (!ca.cert.empty() && net::names_other_api_ca(served.cert, ca.cert))
     require_done(cluster::remove_state_file(cluster::real_files(), options.base_root + "/" + node_ca_file));
   const auto all_names = with_names_of_host(names);
   net::pem_pair next(
       ca.cert.empty() ? net::sign_again(served, all_names)
                       : net::issue_certificate(ca, all_names, served.key, load_node_ca(options, served)).cert,
       served.key);
-  if (!net::covers(net::read_certificate(next.cert).info(),
-                   net::names_among(names))) // it would be renewed forever
+  if (lacks_names(next.cert, names)) // it would be renewed forever
     throw net::tls_error("a new certificate does not hold all names of this node");
   // The list is written first: after a crash, the file's certificate must be in it. Entries after `served` were never used.
   auto list = before;

@@ -18,6 +18,8 @@ namespace holdfast::daemon {
 /// The addresses and names by which clients reach this node. Pure.
 [[nodiscard]] std::vector<std::string> names_of_node(const settings& options, const msg::ha_state& state,
                                                      const std::string& hostname);
+/// Whether the certificate lacks one of these names that its CA may issue for. Pure.
+[[nodiscard]] bool lacks_names(const std::string& chain, const std::vector<std::string>& names);
 
 // The rest blocks on the disk.
 

@@ -45,6 +45,9 @@ net::public_certificates service::public_certificates() const {
   const auto ca = life_memory_->state == cluster::life_state::removed ? msg::api_ca_record{} : *api_ca_;
   out.ca = ca.cert;
   out.kept = ca.kept;
+  out.successor = ca.successor_cert;
+  out.predecessor = ca.predecessor;
+  out.endorsement = ca.endorsement;
   out.ca_state = !ca.wanted ? "none" : ca.is_pending() ? "pending" : ca.issues ? "issuing" : "prepared";
   return out;
 }
@@ -148,7 +151,7 @@ boost::asio::awaitable<void> service::watch_access() {
                net::covers(served.info(), net::names_among({name}));
       };
       facts.separate = needs_separate_certificate();
-      if (facts.separate || has_wrong_issuer() || !net::covers(served.info(), net::names_among(names)) ||
+      if (facts.separate || has_wrong_issuer() || lacks_names(facts.certificate, names) ||
           std::ranges::any_of(ever_added, withdrawn) ||
           net::dates_need_renewal(served.info(), std::chrono::system_clock::now())) {
         facts.renew_for = std::move(names);

@@ -68,7 +68,7 @@ gt::value api_ca(session& scope, gt::arguments) {
   const auto ca = msg::read_api_ca(scope.asked().view);
   if (!ca || !ca->is_issuing())
     throw gt::error("this cluster has no API CA; run: holdfast system certs ca --use");
-  return scope.text(ca->cert + ca->kept);
+  return scope.text(ca->cert + ca->successor_cert + ca->kept);
 }
 
 gt::value param_as_is(session& scope, gt::arguments args) {

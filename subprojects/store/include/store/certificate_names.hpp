@@ -6,6 +6,7 @@
 #pragma once
 
 #include "store/cluster_records.hpp"
+#include "store/ha_state.hpp"
 #include "util/ip_text.hpp"
 #include "util/json_fields.hpp"
 
@@ -26,6 +27,25 @@ struct certificate_names_record {
   const auto stored = view.get(cluster_prefix, certificate_names_key);
   const auto record = stored ? json::decode<certificate_names_record>(stored->json) : std::nullopt;
   return record ? record->names : std::vector<std::string>();
+}
+
+/// The host of an ApiUrl, without brackets.
+[[nodiscard]] inline std::string host_of_api_url(std::string_view url) {
+  constexpr std::string_view scheme = "https://";
+  url.remove_prefix(url.starts_with(scheme) ? scheme.size() : 0);
+  const auto parsed = net::parse_host_port(url.substr(0, url.find('/')), 1);
+  return parsed ? parsed->address : std::string();
+}
+
+/// Where clients are told to reach this node and its cluster, so its certificates must name them. Some may be empty.
+[[nodiscard]] inline std::vector<std::string> published_names(const object_view& view,
+                                                              const ha_state& state) {
+  auto out = read_certificate_names(view);
+  out.push_back(host_of_api_url(state.api_url));
+  out.emplace_back(net::without_prefix(state.virt_addr));
+  for (const auto& address : state.extra_virt_addrs)
+    out.emplace_back(net::without_prefix(address));
+  return out;
 }
 
 /// The canonical spelling of a DNS name (RFC 1123 §2.1) or an IP address. Nothing for other text.
