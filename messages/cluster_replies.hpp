@@ -81,10 +81,12 @@ struct admission_offer {
   std::uint64_t needed_memory = 0;
   std::uint64_t needed_disk = 0;
   std::uint64_t inherited = 0;
+  std::vector<std::string> down{}; ///< raft ids of the members that the active one has no link to
   static void fields(auto& self, auto&& map) {
     map("ClusterID", self.cluster_id, "RaftID", self.raft_id, "Incarnation", self.incarnation, "KeepsLog",
         self.keeps_log, "Members", self.members);
     map("NeededMemory", self.needed_memory, "NeededDisk", self.needed_disk, "InheritedData", self.inherited);
+    map("Down", self.down);
   }
 };
 
@@ -176,7 +178,7 @@ struct join_token_list {
 /// What a join token is exchanged for.
 struct join_grant {
   introduction cluster{};
-  std::vector<holdfast::cluster::join_member> members{}; ///< the voters, without the one to replace
+  std::vector<holdfast::cluster::join_member> members{}; ///< the voters that are up, but the one to replace
   std::string replaces{};                                ///< its ConsensusID; empty: none
   std::string issuer{};                                  ///< the name of the member that responds
   std::uint64_t time_ms = 0;                             ///< its clock
@@ -218,7 +220,7 @@ struct peer_status {
   std::string instance{}; ///< random; changes when its actor `cluster` restarts
   std::string stage{};    ///< see cluster::peer_stage
   std::string peer{};     ///< its own entry in --ha-peers; empty: none
-  std::string address{};  ///< the consensus address that it would join with
+  std::string address{};  ///< the consensus address that it has, or would join with
   std::string settings{}; ///< see cluster::formation_digest()
   bool observer = false;
   bool founding = false;
@@ -229,12 +231,22 @@ struct peer_status {
   // If a join token was asked for, one of these.
   std::string token{}; ///< secret
   std::string refusal{};
+  // Release 0.5.0 sends none of the following.
+  bool may_found_empty = true;
+  std::string trouble{};        ///< why it is no member yet
+  std::string option_address{}; ///< its --ha-address
+  std::string cluster_name{};
+  std::vector<std::string> cluster_addresses{};
+  std::string recovered_from{}; ///< see global_record
   bool operator==(const peer_status&) const = default;
   static void fields(auto& self, auto&& map) {
     map("Instance", self.instance, "Stage", self.stage, "Peer", self.peer, "Address", self.address,
         "Settings", self.settings, "Observer", self.observer, "Founding", self.founding, "ClusterID",
         self.cluster_id, "Active", self.active, "ActiveUrl", self.active_url, "Token", self.token, "Refusal",
         self.refusal);
+    map("MayFoundEmpty", self.may_found_empty, "Trouble", self.trouble, "OptionAddress", self.option_address);
+    map("ClusterName", self.cluster_name, "ClusterAddresses", self.cluster_addresses, "RecoveredFrom",
+        self.recovered_from);
   }
 };
 
@@ -259,11 +271,21 @@ struct priority_list {
   static void fields(auto& self, auto&& map) { map("Failback", self.failback, "Members", self.members); }
 };
 
+struct stop_verdict {
+  std::string consensus_id{};
+  std::string name{};
+  bool ok = false;
+  std::vector<std::string> reasons{}; ///< empty exactly if `ok`
+  static void fields(auto& self, auto&& map) {
+    map("ConsensusID", self.consensus_id, "Name", self.name, "OK", self.ok, "Reasons", self.reasons);
+  }
+};
+
 using consensus_id = std::string;
 using cluster_answer =
     call_result<bool, consensus_id, node_settings, introduction, join_ticket, cluster_proof, trust_reply,
                 admission_offer, removed_member, finished_upgrade, accepted_restart, changed_address,
                 backup_assignment, membership_reply, digest_reply, copy_reply, join_token_list, join_grant,
-                setup_report, priority_list, peer_reply>;
+                setup_report, priority_list, stop_verdict, peer_reply>;
 
 } // namespace holdfast::msg

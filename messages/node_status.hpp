@@ -20,7 +20,7 @@ enum class node_role : std::uint8_t {
   pair_standby, ///< any other node of a pair, also one that is about to become active
   pair_empty,   ///< a standby before its first copy, whose data is not the pair's
   removed,      ///< its data and accounts are those of the day on which it was removed
-  forming,      ///< it is about to join a cluster, which would discard what clients store now
+  forming,      ///< it has no cluster that may serve, so what clients store now could be discarded
 };
 
 /// Each level includes the earlier ones.

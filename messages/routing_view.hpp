@@ -32,6 +32,7 @@ struct routing_view {
   bool removed = false;   ///< taken out of the cluster for good
   bool forming = false;   ///< it has no data, and waits to found or join the cluster of --ha-peers
   bool disk_full = false;
+  std::string hold;              ///< why this member's cluster may not serve; empty: it may
   std::string self_id;           ///< ConsensusID
   std::string own_ip;            ///< of ConsensusAddr; source of every connection to a member
   std::string leader_id;         ///< ConsensusID; empty: none known

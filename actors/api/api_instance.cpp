@@ -1,6 +1,7 @@
 #include "actors/api/api_instance.hpp"
 
 #include "actors/api/access/foreign_page.hpp"
+#include "actors/api/access/owner_token.hpp"
 #include "actors/api/all_routes.hpp"
 #include "actors/api/events/event_routes.hpp"
 #include "actors/api/files/file_routes.hpp"
@@ -13,6 +14,7 @@
 #include "actors/api/system/open_routes.hpp"
 #include "actors/api/system/readiness.hpp"
 #include "actors/protocol/health_json.hpp"
+#include "actors/api/stopping/stop_routes.hpp"
 #include "actors/api/system/backup_job_routes.hpp"
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/inspection/actor_state.hpp"
@@ -82,6 +84,7 @@ api_instance::api_instance(instance_parts parts)
   add_certificate_routes(router_, system_, parts_.certificates);
   add_status_routes(router_, system_);
   add_consensus_routes(router_, system_);
+  add_stop_routes(router_, system_);
   add_verify_routes(router_, system_);
   add_trust_routes(router_, system_);
   add_standby_routes(router_, system_);
@@ -222,7 +225,7 @@ std::optional<error_body> api_instance::refusal_of(serving::decision how, const 
   const auto why = own == serving::role::removed
                        ? why_no_active(*shared_.routing())
                    : own == serving::role::forming
-                       ? std::string(serving::forming_reason)
+                       ? serving::forming_reason(*shared_.routing())
                        : std::string(to_string(bar == msg::write_bar::none ? msg::write_bar::passive : bar));
   auto refusal = unavailable(head.method_name, (how == decision::redirect ? "Not serving here: " : "Not serving: ") + why);
   refusal.not_done = true;
@@ -339,7 +342,9 @@ awaitable<net::http_response> send_to_pair(member_dialler& members, const first_
   request.target = inner.target;
   request.body = inner.body;
   request.headers.emplace_back("content-type", "application/json");
-  request.headers.emplace_back("authorization", std::string(for_whom.header("authorization")));
+  request.headers.emplace_back("authorization", is_relayed_backup_call(for_whom)
+                                                    ? "Bearer " + shared.node.settings->get()->token
+                                                    : std::string(for_whom.header("authorization")));
   const auto where = *url;
   const auto got = co_await members.client().send(where, request, std::chrono::seconds(5), largest_response);
   if (!got.failure)

@@ -435,7 +435,7 @@ std::optional<net::http_response> boot_server::refusal_for_role(const net::http_
   if (how == serving::decision::refuse)
     return boot_error(http_status::service_unavailable,
                       parts_.node.role() == serving::role::forming
-                          ? "This node has not joined its cluster yet; use a member"
+                          ? "Not serving: " + serving::forming_reason(*parts_.node.routing->get())
                           : "This node was removed from the cluster; use a member");
   if (how != serving::decision::redirect) // current_view() waits for the store and for the active member
     return std::nullopt;

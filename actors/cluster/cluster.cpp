@@ -27,10 +27,27 @@ void cluster::start() {
     auto form = [self = shared_from_this()]() -> awaitable<void> { co_await self->formation_.run(); };
     runtime::spawn(config_.executor, "cluster.formation", std::move(form));
   }
+  for (std::size_t position = 0; position < config_.formation.peers.size(); ++position) {
+    auto watch = [self = shared_from_this(), position]() -> awaitable<void> { co_await self->watch_peer(position); };
+    runtime::spawn(config_.executor, "cluster.watch_peer", std::move(watch));
+  }
   if (config_.join_token_file.empty())
     return;
   auto work = [self = shared_from_this()]() -> awaitable<void> { co_await self->setup_.join_unattended(); };
   runtime::spawn(config_.executor, "cluster.join_unattended", std::move(work));
+}
+
+awaitable<void> cluster::watch_peer(std::size_t position) {
+  using namespace std::chrono_literals;
+  for (auto pause = 20ms;; pause = std::min(2 * pause, 2000ms)) {
+    const auto before = known_.superseded_by;
+    co_await formation_.watch().ask(position);
+    if (known_.superseded_by != before) {
+      routing_.show();
+      vip_.tell();
+    }
+    co_await runtime::sleep_for(pause);
+  }
 }
 
 awaitable<std::string> cluster::keep_trust(std::vector<msg::trust_root> roots, std::string token) {
@@ -115,7 +132,8 @@ awaitable<void> cluster::follow() {
     again_ = false;
     try {
       const bool more = co_await upkeep_.look();
-      again_ = again_ || more;
+      const bool released = co_await formation_.watch().look();
+      again_ = again_ || more || released;
       watch_trust();
       routing_.publish();
     } catch (const std::exception& failure) {

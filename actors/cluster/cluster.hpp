@@ -64,6 +64,7 @@ private:
   using answer_t = boost::asio::awaitable<msg::cluster_answer>;
 
   boost::asio::awaitable<void> follow();
+  boost::asio::awaitable<void> watch_peer(std::size_t position);
   void compare_starts();
   void renew_trust();
   void note_upgrade();
@@ -82,7 +83,8 @@ private:
   answer_t hand_on(msg::finish_upgrade call) { return gate_.finish(std::move(call)); }
   answer_t hand_on(msg::hand_over_role call) { return hand_over_.transfer(std::move(call)); }
   answer_t hand_on(msg::take_role call) { return hand_over_.take_role(std::move(call.user)); }
-  answer_t hand_on(msg::is_fail_over_safe call) { return hand_over_.fail_over_safe(call.wait); }
+  answer_t hand_on(msg::is_fail_over_safe call) { return stops_.fail_over_safe(call.wait); }
+  answer_t hand_on(msg::check_stop call) { return stops_.check(std::move(call)); }
   answer_t hand_on(msg::restart_node call) { return restarts_.restart(std::move(call)); }
   answer_t hand_on(msg::change_address call) { return address_.change(std::move(call)); }
   answer_t hand_on(msg::leave_cluster call) { return commands_.leave(std::move(call)); }
@@ -128,14 +130,15 @@ private:
   routing routing_{tools_, links_, trust_watch_, backups_, life_};
   change_history history_{tools_};
   trust_exchange trust_{tools_};
-  hand_over hand_over_{tools_, held_};
+  hand_over hand_over_{tools_};
+  stop_checks stops_{tools_, held_};
   member_commands commands_{tools_, runner_, hand_over_, held_};
   admission admission_{tools_, runner_, entitlement_, records_};
   format_gate gate_{tools_, runner_};
   join_tickets tickets_{tools_, runner_};
   join join_{tools_, links_, records_, repair_, backups_};
   enrolment enrolment_{tools_, links_, entitlement_, tickets_, join_};
-  restarts restarts_{tools_};
+  restarts restarts_{tools_, stops_};
   address_change address_{tools_, enrolment_, gate_, runner_};
   join_tokens tokens_{tools_, runner_, tickets_, commands_};
   node_setup setup_{tools_, enrolment_};

@@ -70,6 +70,9 @@ struct formation_options {
   std::string secret;
   std::string secret_file;
   bool may_found_empty = true;
+  // --ha-id and --ha-address as given. A member's state has those of its cluster instead.
+  std::string name{};
+  std::string address{};
 };
 
 struct cluster_config {

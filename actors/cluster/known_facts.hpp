@@ -47,6 +47,8 @@ struct known_facts {
   std::optional<join_intent> join; ///< saved before a join's first change, until this node votes (join)
   bool links_off = false;          ///< a removed node needs its address to be checked for a join (enrolment)
   bool forming = false;            ///< see routing_view::forming (formation)
+  std::string superseded_by;       ///< the listed peer that was recovered from this cluster (peer_watch)
+  bool catching_up = true;         ///< see cluster_snapshot; it starts out true, until its file is read (catch_up)
   command_queue commands;
   std::uint64_t backup_made_ms = 0;                  ///< see backup_record (upkeep)
   std::map<std::string, std::string> vip_interfaces; ///< by entry of ExtraVirtAddrs (own_addresses)
@@ -88,6 +90,11 @@ struct known_facts {
   [[nodiscard]] bool is_linked(const std::string& raft_id) const {
     const auto found = link_up.find(raft_id);
     return found != link_up.end() && found->second;
+  }
+  /// Release 0.1.0 does, which leaves its record as it is after a restart.
+  [[nodiscard]] bool speaks_first_protocol(const std::string& raft_id) const {
+    const auto link = protocols.find(raft_id);
+    return link != protocols.end() && link->second == 1;
   }
   /// How often that member was started, as far as this one knows or noted.
   [[nodiscard]] std::uint64_t starts_of(const std::string& raft_id) const;

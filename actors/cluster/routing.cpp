@@ -1,5 +1,6 @@
 #include "actors/cluster/routing.hpp"
 
+#include "actors/cluster/formation/peer_watch.hpp"
 #include "actors/cluster/own_record.hpp"
 #include "net/peer/peer_hello.hpp"
 #include "util/ip_text.hpp"
@@ -25,6 +26,7 @@ void routing::show() {
   auto now = std::make_shared<msg::routing_view>();
   now->clustered = known_.state->consensus_enabled;
   now->forming = known_.forming && !now->clustered;
+  now->hold = hold_of(known_, config_);
   now->self_id = known_.state->consensus_id;
   now->disk_full = known_.role.disk_full || known_.role.deletions_only;
   if (const auto own = net::parse_endpoint(known_.state->local_addr()))

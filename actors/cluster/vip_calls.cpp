@@ -1,5 +1,6 @@
 #include "actors/cluster/vip_calls.hpp"
 
+#include "actors/cluster/formation/peer_watch.hpp"
 #include "actors/cluster/trust_view.hpp"
 #include "net/resolver.hpp"
 #include "nodefiles/host_facts.hpp"
@@ -35,7 +36,8 @@ void vip_calls::tell() {
     }
     out.root_keys = keys_for_tickets(state.roots, known_.records().trust.cut_below);
     if (!state.load_balanced) {
-      out.managed = !state.virt_interface.empty() && (pair ? pair->carries : !state.observer);
+      out.managed = !state.virt_interface.empty() && (pair ? pair->carries : !state.observer) &&
+                    hold_of(known_, config_).empty();
       out.cidr = state.virt_addr;
       out.interface = link_of_label(state.virt_interface);
       out.script = state.virt_interface_script;

@@ -47,7 +47,7 @@ void member_role::require_service() const {
   if (parts_.node.role() == serving::role::removed)
     throw status(code::unavailable, "this node has been removed from its cluster: use another endpoint");
   if (parts_.node.role() == serving::role::forming)
-    throw status(code::unavailable, std::string(serving::forming_reason));
+    throw status(code::unavailable, serving::forming_reason(*parts_.node.routing->get()));
   if (const auto how = parts_.node.decide(serving::need::local_data); how != serving::decision::serve)
     throw status(code::unavailable, how == serving::decision::wait
                                         ? std::string(serving::starting_reason)

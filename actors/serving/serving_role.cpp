@@ -5,7 +5,7 @@ namespace holdfast::serving {
 role serving_role(const msg::routing_view* routing, const msg::standby_place* place, msg::write_bar bar) {
   if (routing != nullptr && routing->removed)
     return role::removed;
-  if (routing != nullptr && routing->forming)
+  if (routing != nullptr && (routing->forming || !routing->hold.empty()))
     return role::forming;
   if (bar == msg::write_bar::waiting)
     return role::pair_empty;
@@ -32,6 +32,12 @@ decision decide(role own, msg::store_phase phase, need wanted) {
   if (phase == msg::store_phase::replaying || (phase == msg::store_phase::catching_up && !may_lag))
     return decision::wait;
   return decision::serve;
+}
+
+std::string forming_reason(const msg::routing_view& routing) {
+  return routing.hold.empty()
+             ? "this node has not joined its cluster yet: use another member, or run holdfast status on this host"
+             : routing.hold + ": run holdfast status on this host";
 }
 
 std::string_view name_of(role own) {

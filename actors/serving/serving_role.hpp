@@ -44,8 +44,8 @@ enum class decision : std::uint8_t {
 
 [[nodiscard]] decision decide(role own, msg::store_phase phase, need wanted);
 
-inline constexpr std::string_view forming_reason =
-    "this node has not joined its cluster yet: use another member, or run holdfast status on this host";
+/// Why a node in the role `forming` does not serve.
+[[nodiscard]] std::string forming_reason(const msg::routing_view& routing);
 
 /// For a request that has waited too long.
 inline constexpr std::string_view starting_reason =

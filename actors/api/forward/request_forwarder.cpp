@@ -253,7 +253,7 @@ awaitable<void> request_forwarder::answer_somewhere(std::shared_ptr<net::http_ex
   for (int renewals = 0;;) {
     const auto seen = config_.routing->version();
     const auto now = view();
-    if (now->active) {
+    if (now->active && now->hold.empty()) { // the hold may have begun while the request waited for an election
       const bool done = co_await tried_here(kept, deadline);
       if (done)
         co_return;
@@ -285,6 +285,8 @@ awaitable<void> request_forwarder::answer_somewhere(std::shared_ptr<net::http_ex
 
 awaitable<request_forwarder::attempt> request_forwarder::try_member(kept_ptr exchange,
                                                                     msg::routing_view_ptr view) {
+  if (!view->hold.empty())
+    co_return attempt{attempt::outcome::retry, view->hold, false};
   // A silent member may never answer. A request that is not sent has a known outcome: nothing was done.
   if (view->active_id.empty() || view->active_url.empty() || !view->credentials || view->active_silent)
     co_return attempt{attempt::outcome::retry, why_no_active(*view), false};

@@ -211,6 +211,7 @@ awaitable<msg::cluster_answer> admission::check(const candidate& who, reservatio
   if (!api_error.empty())
     co_return refused(outcome::invalid, api_error);
   std::vector<join_member> list;
+  std::vector<std::string> down;
   for (const auto& member : members.members) {
     const auto id = to_string(member.id);
     if (known_.to_consensus_id(id) == who.replaces)
@@ -218,7 +219,9 @@ awaitable<msg::cluster_answer> admission::check(const candidate& who, reservatio
     const auto* record = cluster.by_raft_id(id);
     list.push_back({id, member.address, record != nullptr ? record->api_url : "", 0,
                     known_.to_consensus_id(id), record != nullptr ? record->public_key : ""});
-    if (record == nullptr || id == known_.own_raft_id() || !known_.is_linked(id))
+    if (id != known_.own_raft_id() && !known_.is_linked(id))
+      down.push_back(id);
+    if (record == nullptr || !known_.is_linked(id))
       continue; // a member that is down may be enrolled around
     const auto where = *record;
     const msg::member_request request =
@@ -235,7 +238,7 @@ awaitable<msg::cluster_answer> admission::check(const candidate& who, reservatio
   const auto needed = config_.tracker ? config_.tracker->own().needed : space::capacity{};
   co_return msg::cluster_answer::of(msg::admission_offer{to_string(members.cluster), own.raft_id, incarnation,
                                                          keeps_log, list, needed.memory, needed.disk,
-                                                         config_.tracker ? config_.tracker->inherited() : 0});
+                                                         config_.tracker ? config_.tracker->inherited() : 0, down});
 }
 
 awaitable<bool> admission::has_beginning(log_end theirs) {

@@ -270,7 +270,7 @@ awaitable<msg::cluster_answer> enrolment::enrol_anew(msg::enrol_node call, std::
   if (joins)
     out = co_await joins_.enter_cluster(std::move(posted), call.by_token);
   else
-    out = co_await found(std::move(posted));
+    out = co_await found(std::move(posted), call.unattended && config_.formation.peers.size() > 1);
   if (!ticket.empty() && out.ok()) {
     used_ticket_ = ticket;
     out.body = finished(*known_.state, ticket).body;
@@ -320,7 +320,7 @@ awaitable<enrolment::membership> enrolment::ask_membership() {
 }
 
 /// One transaction makes the cluster; what follows it is completed by the next start if this one ends here.
-awaitable<msg::cluster_answer> enrolment::found(msg::ha_state posted) {
+awaitable<msg::cluster_answer> enrolment::found(msg::ha_state posted, bool awaits_peers) {
   const auto before = co_await node_.status_for_command();
   if (!before.holds_activation() || !known_.has_members())
     co_return refused(outcome::unavailable, "This node does not serve writes yet: try again in a moment");
@@ -337,7 +337,7 @@ awaitable<msg::cluster_answer> enrolment::found(msg::ha_state posted) {
     co_return refused(outcome::unavailable, "This node's store does not respond: try again in a moment");
   const auto next = founded_state(posted, dissolved_roots(*view));
   const auto guard = known_.changing_identity;
-  auto written = co_await write_founding(next, members.cluster);
+  auto written = co_await write_founding(next, members.cluster, awaits_peers);
   if (!written.ok())
     co_return written;
   co_return co_await settle_founding(next, members.self);
@@ -360,7 +360,7 @@ msg::ha_state enrolment::founded_state(const msg::ha_state& posted,
 }
 
 awaitable<msg::cluster_answer> enrolment::write_founding(const msg::ha_state& next,
-                                                         raft::cluster_id cluster_id) {
+                                                         raft::cluster_id cluster_id, bool awaits_peers) {
   const auto old = *known_.state;
   const auto view = co_await node_.view(msg::consistency::local);
   if (!view)
@@ -376,8 +376,8 @@ awaitable<msg::cluster_answer> enrolment::write_founding(const msg::ha_state& ne
   local.roots = next.roots; // the log has their keys sealed, for whoever holds one of them
   if (const auto error = co_await files_.keep_state(std::move(local)); !error.empty())
     co_return refused(outcome::unavailable, "The settings of this node could not be saved: " + error);
-  auto tx =
-      founding_transaction(next, to_string(cluster_id), config_.hostname, record_of(next, known_, config_));
+  auto tx = founding_transaction(next, to_string(cluster_id), config_.hostname, record_of(next, known_, config_),
+                                 {.awaits_peers = awaits_peers});
   const auto& global = known_.records().global;
   const bool of_pair = global && !global->consensus_enabled; // its record becomes the cluster's
   tx.preconditions.push_back({std::string(msg::cluster_prefix),

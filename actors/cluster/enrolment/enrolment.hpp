@@ -34,10 +34,10 @@ private:
   boost::asio::awaitable<membership> ask_membership();
   /// For a member that no other one knows by what it shows. Nothing: it is none any more, and may be enrolled anew.
   boost::asio::awaitable<std::optional<msg::cluster_answer>> renew(msg::ha_state posted, std::string ticket);
-  answer_t found(msg::ha_state posted);
+  answer_t found(msg::ha_state posted, bool awaits_peers);
   [[nodiscard]] msg::ha_state founded_state(const msg::ha_state& posted,
                                             const std::vector<msg::trust_root>& earlier) const;
-  answer_t write_founding(const msg::ha_state& next, raft::cluster_id cluster_id);
+  answer_t write_founding(const msg::ha_state& next, raft::cluster_id cluster_id, bool awaits_peers);
   answer_t settle_founding(msg::ha_state next, raft::node_id self);
   /// Empty if this node may create a cluster with that state.
   boost::asio::awaitable<std::string> check_founder(const msg::ha_state& next, const msg::enrol_node& call,

@@ -238,6 +238,9 @@ awaitable<msg::cluster_answer> join::agree(net::http_client& client, join_intent
   settings.cluster_id = intent.cluster_id;
   std::string why;
   for (const auto& member : intent.members) {
+    // The grant of a join token has named the members that this node must reach, and the preflight has checked them.
+    if (!intent.token_hash.empty() && std::ranges::count(offer->down, member.raft_id) > 0)
+      continue;
     const auto where = net::parse_target_address(member.consensus_addr, why);
     auto error = why;
     if (where)

@@ -17,17 +17,18 @@ using namespace std::chrono_literals;
 formation::formation(const cluster_tools& with, enrolment& enrols, node_setup& setup, life_cycle& life,
                      join_tokens& tokens, member_commands& removes)
     : cluster_part(with), enrols_(enrols), setup_(setup), life_(life), exchange_(with),
-      admission_(with, exchange_, tokens, removes) {
+      admission_(with, exchange_, tokens, removes), watch_(with, exchange_, [this] { return own_status(); }) {
   if (config_.formation.peers.empty())
     return;
   instance_ = net::random_hex(8);
   // A founder needs an entitlement, which a client must be able to upload.
   known_.forming = (!known_.state->consensus_enabled || known_.join) && !msg::synchronous(*known_.state) &&
                    !config_.issuer;
-  if (!known_.forming || !config_.routing || config_.routing->get())
+  if (!(known_.forming || known_.state->consensus_enabled) || !config_.routing || config_.routing->get())
     return;
   auto view = std::make_shared<msg::routing_view>(); // the ports open before the first routes are derived
-  view->forming = true;
+  view->forming = known_.forming;
+  view->clustered = !known_.forming; // its cluster may be on hold
   view->self_id = known_.state->consensus_id;
   config_.routing->set(std::move(view));
 }
@@ -40,8 +41,11 @@ awaitable<void> formation::run() {
     std::string trouble;
     try {
       trouble = co_await exchange_.load_secret();
+      co_await admission_.revoke_earlier_tokens();
       if (!was_member)
         co_await read_store();
+      else if (!self_)
+        co_await find_self(); // other hosts join only through a member that knows its name
       if (trouble.empty() && !was_member)
         trouble = co_await take_step();
       else if (trouble.empty() && stage() == peer_stage::member)
@@ -51,7 +55,8 @@ awaitable<void> formation::run() {
       trouble = error.what();
     }
     known_.forming = known_.forming && !was_member;
-    msg::log_line("formation_waiting").track(was_member ? "" : trouble);
+    trouble_ = was_member ? "" : trouble;
+    msg::log_line("formation_waiting").track(trouble_);
     msg::log_line("shared_secret_unusable").track(was_member ? trouble : "");
     co_await runtime::sleep_for(pause);
   }
@@ -92,7 +97,11 @@ msg::peer_status formation::own_status() const {
                        .stage = std::string(stage()),
                        .settings = formation_digest(config_.formation.peers, *known_.state),
                        .observer = known_.state->observer,
-                       .founding = founding_};
+                       .founding = founding_,
+                       .may_found_empty = config_.formation.may_found_empty,
+                       .trouble = trouble_,
+                       .option_address = config_.formation.address,
+                       .cluster_name = config_.formation.name};
   if (self_) {
     const auto local = net::parse_endpoint(known_.state->local_addr());
     const auto address = net::parse_host_port(self_->advertise, local ? local->port : config_.consensus_port);
@@ -106,6 +115,11 @@ msg::peer_status formation::own_status() const {
     return out;
   }
   out.cluster_id = to_string(known_.members().cluster);
+  out.address = known_.state->consensus_addr;
+  out.cluster_name = known_.state->ha_id;
+  out.cluster_addresses = msg::all_virt_addrs(*known_.state);
+  if (const auto& global = known_.records().global; global && global->cluster_id == out.cluster_id)
+    out.recovered_from = global->recovered_from;
   out.active = admission_.is_active();
   if (!known_.role.active.is_nil() && !known_.role.leader_silent)
     out.active_url = known_.api_url_of(to_string(known_.role.active));
@@ -160,7 +174,7 @@ awaitable<std::string> formation::take_step() {
   if (step.what == formation_step::action::found)
     co_return co_await found_cluster();
   if (step.what == formation_step::action::join)
-    co_return co_await join_cluster(std::move(step.detail));
+    co_return co_await join_cluster(std::move(step));
   co_return step.detail;
 }
 
@@ -183,21 +197,33 @@ awaitable<std::string> formation::found_cluster() {
                      : fmt::format("This node cannot found the cluster: {}", fmt::join(out.messages, "; "));
 }
 
-awaitable<std::string> formation::join_cluster(std::string active_url) {
+awaitable<std::string> formation::join_cluster(formation_step step) {
+  const auto& active_url = step.detail;
   const auto active = co_await exchange_.ask(active_url, true);
+  if (active && active->cluster_id != step.cluster_id)
+    co_return "The host at " + active_url +
+        " is not in the cluster that names it as its active member: check DNS";
   if (!active || active->token.empty())
     co_return "The active member at " + active_url +
         " does not admit this node: " + (active ? active->refusal : active.error());
   const msg::join_cluster call{.node = own_options(), .token = active->token};
-  const auto out = co_await setup_.join_with_token(call);
+  // The grant names the cluster that is really joined, also if its members run release 0.5.0, whose status does not.
+  const node_setup::cluster_check check = [own = own_status(), &active](const msg::introduction& cluster) {
+    auto granted = *active;
+    granted.cluster_name = cluster.ha_id;
+    granted.cluster_addresses = cluster.extra_virt_addrs.value_or(std::vector<std::string>());
+    granted.cluster_addresses.insert(granted.cluster_addresses.begin(), cluster.virt_addr);
+    const auto obstacle = obstacle_to_joining(own, granted);
+    return obstacle.empty() ? obstacle : "its peers lead to " + obstacle;
+  };
+  const auto out = co_await setup_.join_with_token(call, check);
   co_return out.ok() ? ""
                      : fmt::format("This node cannot join the cluster: {}", fmt::join(out.messages, "; "));
 }
 
 awaitable<msg::cluster_answer> formation::answer(msg::query_peer call) {
   if (!exchange_.is_authentic(call))
-    co_return refused(outcome::forbidden, "that host has another shared secret, or none: give all peers the "
-                                          "same RS_HA_SECRET or RS_HA_SECRET_FILE");
+    co_return refused(outcome::forbidden, std::string(other_secret_text));
   auto status = own_status();
   if (call.join) {
     const auto token = co_await admission_.admit();

@@ -4,6 +4,7 @@
 
 #include "actors/cluster/formation/formation_rules.hpp"
 #include "actors/cluster/formation/peer_admission.hpp"
+#include "actors/cluster/formation/peer_watch.hpp"
 #include "actors/cluster/lifecycle/life_cycle.hpp"
 #include "actors/cluster/setup/node_setup.hpp"
 
@@ -17,13 +18,14 @@ public:
   /// Runs for as long as the actor. A member keeps its secret current for the hosts that join later.
   boost::asio::awaitable<void> run();
   answer_t answer(msg::query_peer call);
+  [[nodiscard]] peer_watch& watch() { return watch_; }
 
 private:
   // These return why this node is no member yet, or an empty string.
   boost::asio::awaitable<std::string> take_step();
   boost::asio::awaitable<std::string> find_self();
   boost::asio::awaitable<std::string> found_cluster();
-  boost::asio::awaitable<std::string> join_cluster(std::string active_url);
+  boost::asio::awaitable<std::string> join_cluster(formation_step step);
 
   boost::asio::awaitable<void> read_store();
   boost::asio::awaitable<std::vector<polled_peer>> poll();
@@ -36,9 +38,11 @@ private:
   life_cycle& life_;
   peer_exchange exchange_;
   peer_admission admission_;
+  peer_watch watch_;
   std::string instance_;
   std::optional<bool> has_data_; ///< nothing until the store has been read
   std::optional<own_entry> self_;
+  std::string trouble_; ///< why this node is no member yet
   bool founding_ = false;
 };
 

@@ -2,6 +2,7 @@
 
 #include "crypto/digest.hpp"
 #include "nodefiles/address_choice.hpp"
+#include "store/virtual_ip.hpp"
 
 #include <fmt/ranges.h>
 
@@ -86,7 +87,17 @@ formation_step plan_join(const msg::peer_status& own, const std::vector<const po
     return wait_because(first.peer +
                         " is a member of a cluster without a quorum: start its other members, or "
                         "stop its daemon and run holdfast ha recover there if they have lost their data");
-  return {formation_step::action::join, active_url};
+  return {formation_step::action::join, active_url, first.response->cluster_id};
+}
+
+/// Empty if the host may join through this member.
+std::string obstacle_at_member(const msg::peer_status& own, const polled_peer& member) {
+  if (auto obstacle = obstacle_to_joining(own, *member.response); !obstacle.empty())
+    return member.peer + " is a member of " + obstacle;
+  if (const auto name = other_name_of(member.peer, *member.response); !name.empty())
+    return "The member at " + member.peer + " takes itself for " + name +
+           ": check DNS, or list it under that name in RS_HA_PEERS if it is of this host's cluster";
+  return {};
 }
 
 /// Empty if this peer does not prevent a new cluster.
@@ -144,15 +155,61 @@ std::string formation_digest(std::vector<net::ip_endpoint> peers, const msg::ha_
   return net::sha256_hex(text);
 }
 
+std::string cluster_difference(const std::string& name, const std::string& address,
+                               const msg::peer_status& member) {
+  if (member.cluster_addresses.empty())
+    return {};
+  if (!name.empty() && name != member.cluster_name)
+    return "is named " + member.cluster_name + ", but RS_HA_ID is " + name;
+  const auto is_wanted = [ip = net::without_prefix(address)](const std::string& one) {
+    return net::same_address(msg::virtual_ip::parse(one).ip(), ip);
+  };
+  if (std::ranges::none_of(member.cluster_addresses, is_wanted))
+    return "has the address " + member.cluster_addresses.front() + ", but RS_HA_ADDRESS is " + address;
+  return {};
+}
+
+std::string obstacle_to_joining(const msg::peer_status& own, const msg::peer_status& member) {
+  // After `ha address`, a site's settings may still have the former address on all of its hosts.
+  const bool same_site = !own.cluster_name.empty() && own.cluster_name == member.cluster_name &&
+                         own.option_address == member.option_address;
+  const auto difference = same_site ? "" : cluster_difference(own.cluster_name, own.option_address, member);
+  if (difference.empty())
+    return {};
+  return "a cluster that " + difference +
+         " here: check DNS and RS_HA_PEERS. If that is this host's cluster, correct the setting and restart";
+}
+
+std::string other_name_of(const std::string& peer, const msg::peer_status& member) {
+  const auto listed = net::without_port(peer);
+  const auto advertised = net::without_port(member.address);
+  if (member.peer == peer || advertised == listed)
+    return {};
+  // A member that has not found itself in its list may know only its IP address, or nothing in release 0.5.0.
+  if (member.peer.empty() && (advertised.empty() || net::is_ip(advertised)))
+    return {};
+  const auto name = member.peer.empty() ? advertised : net::without_port(member.peer);
+  if (net::is_ip(listed) && !net::is_ip(name)) // a name does not contradict an IP address
+    return {};
+  return member.peer.empty() ? std::string(name) : member.peer;
+}
+
 formation_step plan_formation(const msg::peer_status& own, const std::vector<polled_peer>& others) {
   assert(own.stage == peer_stage::empty || own.stage == peer_stage::has_data);
   std::vector<const polled_peer*> members;
+  std::string foreign;
   for (const auto& one : others) {
-    if (one.response && one.response->stage == peer_stage::member)
+    if (!one.response || one.response->stage != peer_stage::member)
+      continue;
+    if (auto obstacle = obstacle_at_member(own, one); obstacle.empty())
       members.push_back(&one);
+    else
+      foreign = std::move(obstacle);
   }
   if (!members.empty())
     return plan_join(own, members);
+  if (!foreign.empty())
+    return wait_because(std::move(foreign));
   if (own.peer.empty())
     return wait_because("This host is not in RS_HA_PEERS, and none of those peers responds as a member: run "
                         "holdfast status on them");
@@ -173,6 +230,11 @@ formation_step plan_formation(const msg::peer_status& own, const std::vector<pol
         founder.peer + " and " + hosts[1]->peer +
         " both hold data, and a cluster begins with that of one host: on the other, stop the daemon and run "
         "holdfast ha reset");
+  const auto forbids = std::ranges::find(hosts, false, &msg::peer_status::may_found_empty);
+  if (founder.stage == peer_stage::empty && forbids != hosts.end())
+    return wait_because("All peers are empty, and RS_HA_FOUND=false on " + (*forbids)->peer +
+                        " forbids an empty cluster: attach their data volumes, or restore a backup on one "
+                        "with holdfast restore. For a new site, run holdfast ha init --force on one");
   if (founder.observer)
     return wait_because(founder.peer +
                         " would found the cluster, but is an observer: set RS_HA_OBSERVER=false "
@@ -184,7 +246,11 @@ formation_step plan_formation(const msg::peer_status& own, const std::vector<pol
 
 bool are_polls_equal(const std::vector<polled_peer>& first, const std::vector<polled_peer>& second) {
   return std::ranges::equal(first, second, [](const polled_peer& before, const polled_peer& after) {
-    return before.response && after.response && *before.response == *after.response;
+    if (!before.response || !after.response)
+      return false;
+    auto later = *after.response;
+    later.trouble = before.response->trouble; // it follows the announcement of the host that asks
+    return later == *before.response;
   });
 }
 

@@ -58,13 +58,23 @@ struct polled_peer {
   msg::result<msg::peer_status> response; ///< a failure also if it could not be authenticated
 };
 
+/// How the cluster of `member` differs from the one that --ha-id and --ha-address name, as in "is named a, not b". Empty if it
+/// does not, or if `member` does not say. `name` may be empty.
+[[nodiscard]] std::string cluster_difference(const std::string& name, const std::string& address,
+                                             const msg::peer_status& member);
+/// Why a host with the status `own` may not join the cluster of `member`. Empty if it may.
+[[nodiscard]] std::string obstacle_to_joining(const msg::peer_status& own, const msg::peer_status& member);
+/// The name that `member` has for itself, if that shows that the entry `peer` has led to another host. Otherwise empty.
+[[nodiscard]] std::string other_name_of(const std::string& peer, const msg::peer_status& member);
+
 struct formation_step {
   enum class action : std::uint8_t { wait, join, found };
   action what = action::wait;
-  std::string detail; ///< wait: the cause and a remedy; join: the API URL of the active member
+  std::string detail;       ///< wait: the cause and a remedy; join: the API URL of the active member
+  std::string cluster_id{}; ///< of the cluster to join
 };
 
-/// `others` has a row for every peer but this host.
+/// `others` has a row for every peer but this host. `own.cluster_name` is its --ha-id.
 [[nodiscard]] formation_step plan_formation(const msg::peer_status& own,
                                             const std::vector<polled_peer>& others);
 

@@ -2,6 +2,7 @@
 
 #include "actors/cluster/formation/formation_rules.hpp"
 #include "actors/cluster/own_record.hpp"
+#include "actors/runtime/tasks.hpp"
 #include "crypto/digest.hpp"
 #include "net/resolver.hpp"
 #include "store/system_secrets.hpp"
@@ -16,7 +17,6 @@ using boost::asio::awaitable;
 
 namespace {
 
-constexpr const char* shared_secret_principal = "shared secret";
 constexpr std::uint64_t shared_secret_format = 5;
 constexpr std::uint64_t peer_token_seconds = 600;
 constexpr const char* secret_revoked_text =
@@ -76,17 +76,52 @@ awaitable<std::string> peer_admission::check_secret() {
   co_return state == secret_state::revoked ? secret_revoked_text : "";
 }
 
+awaitable<bool> peer_admission::revoke_earlier_tokens() {
+  if (!is_active() || known_.records().format() < shared_secret_format) {
+    tokens_secret_.reset();
+    co_return false;
+  }
+  const auto secret = exchange_.secret_id("");
+  if (tokens_secret_ == secret)
+    co_return true;
+  msg::manage_join_tokens call{.principal = shared_secret_principal};
+  const auto listed = co_await tokens_.manage(call);
+  const auto* valid = listed.get<msg::join_token_list>();
+  if (valid == nullptr)
+    co_return false;
+  for (const auto& token : valid->tokens) {
+    if (token.created_by != shared_secret_principal)
+      continue;
+    call.revoke = token.id;
+    const auto revoked = co_await tokens_.manage(call);
+    if (!revoked.ok())
+      co_return false;
+  }
+  tokens_secret_ = secret;
+  co_return true;
+}
+
 awaitable<msg::result<std::string>> peer_admission::admit() {
   // One at a time, or a late removal could hit the successor of a cloned host, which has the same ConsensusID.
-  if (!is_active() || admitting_)
-    co_return msg::failure("it is admitting another host, or is no longer active");
+  const std::function<bool()> is_free = [this] { return !admitting_; };
+  co_await runtime::wait_until(is_free, turn_limit);
+  if (admitting_)
+    co_return msg::failure("it is admitting another host");
+  if (!is_active())
+    co_return msg::failure("it is no longer active");
+  if (!known_.superseded_by.empty())
+    co_return msg::failure("its cluster has been replaced by the one on " + known_.superseded_by);
   admitting_ = true;
   const std::shared_ptr<void> done(nullptr, [this](void*) { admitting_ = false; });
   auto secret = co_await read_secret_state(msg::consistency::linear);
-  if (secret == secret_state::valid) {
+  // A wiped member of an earlier release would keep the upgrade from being finished.
+  const bool upgrading = known_.records().global && known_.records().format() < shared_secret_format;
+  if (secret == secret_state::valid || upgrading) {
     const auto error = co_await remove_wiped_members();
     if (!error.empty())
       co_return msg::failure(error);
+  }
+  if (secret == secret_state::valid) {
     auto token = co_await current_token();
     secret = co_await read_secret_state(msg::consistency::linear); // a token must not outlive a revocation
     if (secret == secret_state::valid)
@@ -94,12 +129,12 @@ awaitable<msg::result<std::string>> peer_admission::admit() {
   }
   if (secret == secret_state::revoked)
     co_return msg::failure(secret_revoked_text);
-  co_return msg::failure(known_.records().format() < shared_secret_format
+  co_return msg::failure(upgrading
                              ? "its upgrade is not finished: run holdfast ha upgrade --finish on a member"
                              : "it cannot read the cluster's state now");
 }
 
-/// All of them go first, because a host can join only if it reaches every member.
+/// All of them go first, because each removal revokes the join tokens.
 awaitable<std::string> peer_admission::remove_wiped_members() {
   const auto members = known_.records().members;
   for (const auto& [id, member] : members) {
@@ -131,6 +166,9 @@ awaitable<std::string> peer_admission::remove_wiped_members() {
 }
 
 awaitable<msg::result<std::string>> peer_admission::current_token() {
+  const bool revoked = co_await revoke_earlier_tokens();
+  if (!revoked)
+    co_return msg::failure("it cannot check its join tokens now");
   msg::manage_join_tokens call{.principal = shared_secret_principal};
   auto out = co_await tokens_.manage(call);
   const auto* valid = out.get<msg::join_token_list>();

@@ -16,6 +16,7 @@ public:
 
   /// Reads the secret's file again, if there is one. Empty, or why there is no secret now.
   boost::asio::awaitable<std::string> load_secret();
+  [[nodiscard]] bool has_secret() const { return !secret_.empty(); }
   /// With `join`, the active member also returns a join token.
   boost::asio::awaitable<msg::result<msg::peer_status>> ask(std::string api_url, bool join);
   [[nodiscard]] bool is_authentic(const msg::query_peer& call) const;

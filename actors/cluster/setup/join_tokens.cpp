@@ -178,7 +178,11 @@ awaitable<msg::cluster_answer> join_tokens::redeem(msg::redeem_join_token call) 
   }
   const auto* pending = replaced.get<msg::consensus_id>();
   const auto id = pending != nullptr ? *pending : std::string();
-  co_return co_await grant(id);
+  // A join that enlarges the majority while a member is down has more likely forgotten --replace.
+  const auto voters = std::ranges::count(known_.members().members, true, &msg::member_info::votes);
+  const bool around_down =
+      !call.replace.empty() || record->created_by == shared_secret_principal || voters % 2 == 0;
+  co_return co_await grant(id, around_down);
 }
 
 awaitable<bool> join_tokens::is_dead(std::string raft_id) {
@@ -216,14 +220,15 @@ awaitable<msg::cluster_answer> join_tokens::replace(const msg::redeem_join_token
   co_return co_await removes_.remove(order);
 }
 
-awaitable<msg::cluster_answer> join_tokens::grant(std::string replaces) {
+awaitable<msg::cluster_answer> join_tokens::grant(std::string replaces, bool around_down) {
   auto introduced = co_await tickets_.introduction();
   if (!introduced.ok())
     co_return introduced;
   msg::join_grant out{*introduced.get<msg::introduction>(), {}, replaces, config_.name};
   for (const auto& member : known_members(known_, config_)) {
     if (const auto* record = known_.records().by_raft_id(member.raft_id);
-        record != nullptr && member.votes && member.consensus_id != replaces)
+        record != nullptr && member.votes && member.consensus_id != replaces &&
+        (!around_down || member.raft_id == known_.own_raft_id() || known_.is_linked(member.raft_id)))
       out.members.push_back({member.raft_id, record->consensus_addr, member.api_url});
   }
   out.log_bytes = co_await directory_bytes(files_, config_.wal);

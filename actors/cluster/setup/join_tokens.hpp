@@ -7,6 +7,9 @@
 
 namespace holdfast::cluster {
 
+/// Creates the tokens for the hosts of --ha-peers.
+inline constexpr const char* shared_secret_principal = "shared secret";
+
 /// The record, if the secret is right and the token has not expired.
 [[nodiscard]] std::optional<msg::ticket_record>
 find_join_token(const msg::object_view& view, const std::string& id, const std::string& secret);
@@ -27,7 +30,8 @@ private:
   answer_t update(std::string id, const msg::ticket_record& record);
   answer_t replace(const msg::redeem_join_token& call, msg::ticket_record& record);
   boost::asio::awaitable<bool> is_dead(std::string raft_id);
-  answer_t grant(std::string replaces);
+  /// With `around_down`, the node need not reach the members that are down.
+  answer_t grant(std::string replaces, bool around_down);
   [[nodiscard]] bool is_trusted(const msg::ticket_record& record) const;
 
   command_runner& runner_;

@@ -108,7 +108,7 @@ awaitable<msg::cluster_answer> node_setup::init(msg::init_cluster call) {
                     config_.name, own->ha_id, fmt::join(msg::all_virt_addrs(*own), ", ")));
   else
     out = compare(call.node);
-  if (!out.ok())
+  if (!out.ok() || call.unattended) // such a cluster serves only when its peers have joined
     co_return out;
   turn.reset();
   co_return co_await await_service();

@@ -13,9 +13,12 @@ public:
       : cluster_part(with), enrols_(enrols), checks_(with),
         secret_hash_(with.config.loaded->join ? with.config.loaded->join->token_hash : "") {}
 
+  /// Why the node may not join that cluster, or an empty string.
+  using cluster_check = std::function<std::string(const msg::introduction&)>;
+
   answer_t init(msg::init_cluster call);
   /// Returns once the cluster has admitted this node. The answer is pending while it catches up.
-  answer_t join_with_token(msg::join_cluster call);
+  answer_t join_with_token(msg::join_cluster call, cluster_check check = {});
   answer_t progress(msg::get_join_progress call);
   /// Tries cluster_config::join_token_file until this node is a member.
   boost::asio::awaitable<void> join_unattended();
@@ -30,7 +33,7 @@ private:
   answer_t create(const msg::init_cluster& call, msg::ha_state state);
   answer_t await_service();
   /// `granted` gets what the token was exchanged for.
-  answer_t attempt_join(const msg::join_cluster& call, const join_token& token,
+  answer_t attempt_join(const msg::join_cluster& call, const join_token& token, const cluster_check& check,
                         std::optional<msg::join_grant>& granted);
   answer_t fetch_grant(const msg::join_cluster& call, const join_token& token, bool remove);
   answer_t require_no_data();

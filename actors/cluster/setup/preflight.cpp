@@ -99,8 +99,8 @@ awaitable<std::string> preflight::check_path(std::string api_url, const std::vec
     auto response = co_await post_to_node(client, api_url, "prove", small, 5s);
     if (response.failure)
       co_return config_.name + " cannot reach the member at " + api_url + " (" + response.failure.message +
-          "): check that it runs, open that TCP port and check the path MTU. If the member is dead, give "
-          "--replace NAME";
+          "): check that it runs, open that TCP port and check the path MTU" +
+          (is_by_command() ? ". If the member is dead, give --replace NAME" : "");
     if (std::ranges::count(skipped, "mtu") == 0)
       response = co_await post_to_node(client, api_url, "prove", large, round == 0 ? 5s : 3s);
     if (!response.failure)
@@ -128,9 +128,10 @@ awaitable<std::string> preflight::check_udp(const msg::ha_state& state, std::str
     if (path == net::udp_path::open)
       co_return std::string();
     const bool inbound = path == net::udp_path::inbound_blocked;
-    co_return fmt::format(
-        "UDP from {} does not reach {}: open that port, or accept a slower failover with --skip-check udp",
-        net::without_port(inbound ? member : local), inbound ? state.consensus_addr : member);
+    co_return fmt::format("UDP from {} does not reach {}: open that port{}",
+                          net::without_port(inbound ? member : local),
+                          inbound ? state.consensus_addr : member,
+                          is_by_command() ? ", or accept a slower failover with --skip-check udp" : "");
   } catch (const boost::system::system_error& error) {
     runtime::rethrow_cancellation(error);
     // The guard keeps the port until this node has learned of its removal.

@@ -28,6 +28,10 @@ public:
   boost::asio::awaitable<std::string> check_not_expected(std::string local);
 
 private:
+  /// Otherwise nobody can add an option to the join.
+  [[nodiscard]] bool is_by_command() const {
+    return config_.formation.peers.empty() && config_.join_token_file.empty();
+  }
   [[nodiscard]] std::string check_disk(const msg::join_grant& grant) const;
   boost::asio::awaitable<std::string> check_udp(const msg::ha_state& state, std::string member);
 };

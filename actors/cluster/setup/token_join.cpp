@@ -20,12 +20,12 @@ namespace holdfast::cluster {
 using boost::asio::awaitable;
 using namespace std::chrono_literals;
 
-awaitable<msg::cluster_answer> node_setup::join_with_token(msg::join_cluster call) {
+awaitable<msg::cluster_answer> node_setup::join_with_token(msg::join_cluster call, cluster_check check) {
   const auto token = parse_join_token(call.token);
   if (!token)
     co_return refused(outcome::invalid, token.error());
-  for (const auto& check : call.skipped_checks) {
-    if (std::ranges::count(skippable_checks, check) == 0)
+  for (const auto& skipped : call.skipped_checks) {
+    if (std::ranges::count(skippable_checks, skipped) == 0)
       co_return refused(outcome::invalid, "--skip-check takes clock, disk, memory, mtu or udp");
   }
   // The cluster admits one node at a time, and hosts are often set up in parallel. The API waits for 120 s.
@@ -42,7 +42,7 @@ awaitable<msg::cluster_answer> node_setup::join_with_token(msg::join_cluster cal
       break;
     secret_hash_ = net::sha256_hex(token->secret);
     std::optional<msg::join_grant> grant;
-    auto out = co_await attempt_join(call, *token, grant);
+    auto out = co_await attempt_join(call, *token, check, grant);
     turn.reset();
     if (out.ok())
       break;
@@ -116,13 +116,15 @@ awaitable<msg::cluster_answer> node_setup::fetch_grant(const msg::join_cluster& 
 }
 
 awaitable<msg::cluster_answer> node_setup::attempt_join(const msg::join_cluster& call,
-                                                        const join_token& token,
+                                                        const join_token& token, const cluster_check& check,
                                                         std::optional<msg::join_grant>& granted) {
   const auto here = co_await enrols_.ground();
   auto out = co_await fetch_grant(call, token, false);
   if (!out.ok())
     co_return out;
   const auto& grant = granted.emplace(*out.get<msg::join_grant>());
+  if (auto obstacle = check ? check(grant.cluster) : std::string(); !obstacle.empty())
+    co_return refused(outcome::invalid, std::move(obstacle));
   msg::enrol_node enrol;
   enrol.by_token = {secret_hash_, grant.replaces, call.skipped_checks};
   adopt_introduction(grant.cluster, enrol.state);

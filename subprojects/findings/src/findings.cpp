@@ -167,6 +167,12 @@ private:
     return std::ranges::any_of(members_, [&](const examined_member& one) { return link_of(one, member.id).quality.condition == condition; });
   }
 
+  [[nodiscard]] bool is_reported(std::string_view event) const {
+    return std::ranges::any_of(members_, [event](const examined_member& one) {
+      return std::ranges::any_of(one.health.errors, [event](const auto& error) { return error.event == event; });
+    });
+  }
+
   /// Removal is suggested only if nothing shows that the member runs.
   void add_absence(const examined_member& member, bool majority) {
     const auto add_away = [&](std::string what, std::string remedy) {
@@ -192,7 +198,7 @@ private:
       add_away((member.second_hand ? "is unreachable: " : "does not respond at " + member.address + ": ") + member.error + margin,
                has_link_to(member, msg::link_condition::silent)
                    ? "its connections are still open: check whether its daemon or host is frozen or overloaded"
-                   : check_daemon + (majority ? std::string(removal_advice) + member.id : ""));
+                   : check_daemon + (majority && !is_reported("second_cluster") ? std::string(removal_advice) + member.id : ""));
   }
 
   void look_at_moves() {
@@ -248,8 +254,7 @@ private:
               : "bring members back, or use the side of the partition that has quorum; if a majority is "
                 "permanently lost, stop the remaining members and run on one of them: holdfast system ha "
                 "recover");
-    const auto is_forming = [](const auto& error) { return error.event == "formation_waiting"; };
-    if (std::ranges::any_of(members_.front().health.errors, is_forming))
+    if (is_reported("formation_waiting") || is_reported("cluster_awaits_peers"))
       return majority; // it is about to get further members
     if (majority && active_.empty())
       add("no-active", severity::error, "", "no member is active, although a quorum is reachable",

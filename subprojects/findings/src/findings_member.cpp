@@ -237,6 +237,15 @@ private:
             "stop the other program that uses this port, or allow the port in the firewall of its host; it retries automatically");
       else if (event == "formation_waiting")
         add("cluster-not-formed", severity::error, "is not in its cluster yet", reason);
+      else if (event == "cluster_awaits_peers")
+        add("cluster-not-formed", severity::error, "takes no writes: " + reason,
+            "start or repair the other hosts; if they will never come, take them off RS_HA_PEERS and restart");
+      else if (event == "peer_not_member")
+        add("peer-not-member", severity::warning, "reports that " + reason, advice);
+      else if (event == "second_cluster")
+        add("second-cluster", severity::error, "reports that " + reason, advice);
+      else if (event == "settings_differ")
+        add("settings-differ", severity::warning, "reports that " + reason, advice);
       else if (event == "shared_secret_unusable")
         add("shared-secret-unusable", severity::warning, "cannot admit hosts of RS_HA_PEERS", reason);
       else if (event == "admin_password_is_comment")

@@ -5,7 +5,8 @@
 namespace holdfast::cluster {
 
 msg::transaction founding_transaction(const msg::ha_state& state, const std::string& cluster_id,
-                                      const std::string& hostname, const msg::member_record& own) {
+                                      const std::string& hostname, const msg::member_record& own,
+                                      const cluster_origin& origin) {
   msg::global_record global;
   global.ha_id = state.ha_id;
   global.load_balanced = state.load_balanced;
@@ -15,6 +16,8 @@ msg::transaction founding_transaction(const msg::ha_state& state, const std::str
   global.enabled = global.consensus_enabled = true;
   global.cluster_id = cluster_id;
   global.format = msg::newest_format;
+  global.awaits_peers = origin.awaits_peers;
+  global.recovered_from = origin.recovered_from;
   msg::token_record token;
   token.current = state.token;
   const std::string prefix(msg::cluster_prefix);

@@ -65,9 +65,9 @@ void refresh_api_url(msg::ha_state& state, const ha_options& from, const host_fa
 
 /// The others of a synchronous pair count at every start.
 bool stands_in_file(const std::string& flag) {
-  constexpr std::array<std::string_view, 10> own = {
+  constexpr std::array<std::string_view, 11> own = {
       "--ha-join",  "--ha-token",  "--ha-sync",        "--ha-sync-wait", "--ha-signals", "--ha-join-token-file",
-      "--ha-peers", "--ha-secret", "--ha-secret-file", "--ha-advertise"};
+      "--ha-peers", "--ha-secret", "--ha-secret-file", "--ha-advertise", "--ha-found"};
   return flag.starts_with("--ha-") && std::ranges::find(own, flag) == own.end();
 }
 

@@ -14,6 +14,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 namespace holdfast::cluster {
 
@@ -57,7 +58,7 @@ std::string lone_survivor::read(const std::string& wal) {
 }
 
 /// What the store says of the cluster, changed to the new one.
-std::string lone_survivor::first_transaction() const {
+std::string lone_survivor::first_transaction(const std::string& former_id) const {
   msg::member_record own; // the rest of it is refreshed by the next start
   own.consensus_id = state_.consensus_id;
   own.raft_id = meta_.node_id;
@@ -68,7 +69,7 @@ std::string lone_survivor::first_transaction() const {
   own.virt_interface = state_.virt_interface;
   own.virt_interface_script = state_.virt_interface_script;
   own.joined_ms = static_cast<std::uint64_t>(msg::wall_ms());
-  auto tx = founding_transaction(state_, meta_.cluster_id, host_facts::collect().hostname, own);
+  auto tx = founding_transaction(state_, meta_.cluster_id, host_facts::collect().hostname, own, {.recovered_from = former_id});
   tx.principal = "system";
   tx.time = {msg::wall_ms()};
   msg::trust_record trust; // the lost members hold the earlier roots, which go at the next start
@@ -85,7 +86,7 @@ std::string lone_survivor::first_transaction() const {
 }
 
 std::string lone_survivor::go_on_alone() {
-  meta_.cluster_id = net::random_uuid();
+  const auto former_id = std::exchange(meta_.cluster_id, net::random_uuid());
   meta_.term = {std::max(meta_.term, log_->last_term()).value + 1};
   meta_.vote.clear();
   meta_.host.clear(); // whatever kept it from voting: nobody is left to ask
@@ -103,7 +104,7 @@ std::string lone_survivor::go_on_alone() {
       members.removed.push_back(*id);
   }
   const auto config = raft::encode_config(members);
-  const auto transaction = first_transaction();
+  const auto transaction = first_transaction(former_id);
   if (transaction.empty())
     return "the cluster's new settings cannot be written into the log: HaID or an address is too long";
   const auto next = log_->last_index().value + 1;

@@ -20,6 +20,7 @@ void record_fields(auto& map, json::is<global_record> auto& r) {
   map("ServerHostname", r.server_hostname, "Upgraded", r.upgraded_ms, "VirtAddr", r.virt_addr);
   map("ExtraVirtAddrs", if_set(r.extra_virt_addrs), "Failback", if_set(r.failback));
   map("Priorities", if_set(r.priorities));
+  map("AwaitsPeers", if_set(r.awaits_peers), "RecoveredFrom", if_set(r.recovered_from));
 }
 void record_fields(auto& map, json::is<member_record> auto& r) {
   map.keeping(r.unknown, "ApiFingerprint", r.api_fingerprint, "ApiUrl", r.api_url, "Arch", r.arch,

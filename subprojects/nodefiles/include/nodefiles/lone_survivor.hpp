@@ -37,7 +37,7 @@ public:
 private:
   lone_survivor(std::string base_root, wal::file_system& fs);
   [[nodiscard]] std::string read(const std::string& wal);
-  [[nodiscard]] std::string first_transaction() const;
+  [[nodiscard]] std::string first_transaction(const std::string& former_id) const;
 
   std::string root_;
   instance_lock lock_;

@@ -3,7 +3,8 @@
 //
 //   prefix    key          value
 //   _cluster  global       {HaID, LoadBalanced, VirtAddr, ServerHostname, Enabled, ConsensusEnabled,
-//                          ClusterID, ApiFingerprint, Format, Upgraded, ExtraVirtAddrs, Priorities, Failback}
+//                          ClusterID, ApiFingerprint, Format, Upgraded, ExtraVirtAddrs, Priorities, Failback,
+//                          AwaitsPeers, RecoveredFrom}
 //   _cluster  member/<id>  one per member, <id> its ConsensusID (member_record)
 //   _cluster  ticket/<id>  join tickets and join tokens (ticket_record), deleted when spent or expired
 //   _cluster  change/<n>   the last changes of the active member (active_change.hpp)
@@ -58,6 +59,9 @@ struct global_record {
   std::vector<std::string> extra_virt_addrs{};       ///< see virtual_ip.hpp
   std::map<std::string, std::uint64_t> priorities{}; ///< by ConsensusID, where they differ from the default
   bool failback = false;
+  // From format 6 on.
+  bool awaits_peers = false;    ///< founded from --ha-peers, of which no majority has joined yet
+  std::string recovered_from{}; ///< the ClusterID that `ha recover` has replaced
   bool operator==(const global_record&) const = default;
 };
 
