@@ -2,6 +2,7 @@
 #pragma once
 
 #include "store/api_ca.hpp"
+#include "store/restore_origin.hpp"
 #include "store/standby_records.hpp"
 #include "util/json_fields.hpp"
 
@@ -19,11 +20,15 @@ struct backup_position {
   std::optional<std::string> ha_id{}; ///< empty for a standalone node; nothing: not reported
   msg::epoch epoch{};
   std::string secrets{}; ///< JSON, which a backup stores as a file of keys/; empty: not reported
+  std::optional<restore_origin> origin{};
+  /// The node is about to found a cluster, and until then its log holds the API CA's key in clear text.
+  bool awaits_cluster = false;
 
   static void fields(auto& self, auto&& map) {
     map("Confirmed", self.confirmed, "Alone", self.alone, "Index", self.index, "Time", self.time_ms);
     map("HaID", self.ha_id, "Epoch", self.epoch.number, "Node", self.epoch.node);
     map("Dissolved", self.dissolved, "Secrets", json::required(json::verbatim(self.secrets)));
+    map("Origin", self.origin, "AwaitsCluster", json::if_set(self.awaits_cluster));
   }
 };
 

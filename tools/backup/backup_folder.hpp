@@ -41,8 +41,8 @@ struct folder_in_use : folder_failure {
 struct foreign_backup : folder_failure {
   using folder_failure::folder_failure;
 };
-/// The same, and it was not archived because the source has no data.
-struct empty_source : folder_failure {
+/// The source has no data, or is about to found its cluster: a timer has nothing to do yet.
+struct source_not_due : folder_failure {
   using folder_failure::folder_failure;
 };
 

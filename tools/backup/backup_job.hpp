@@ -1,5 +1,5 @@
-// `holdfast backup run` as a whole: chooses the credentials, takes the timer's turn, runs the backup and its hooks, and then
-// reports the outcome. Blocking.
+// `holdfast backup run` as a whole: chooses the credentials, decides whether a timer has work, runs the backup and its hooks,
+// and then reports the outcome. Blocking.
 #pragma once
 
 #include "tools/backup/backup_work.hpp"
@@ -19,6 +19,10 @@ struct backup_job_options {
   bool hooks_to_stderr = false;
   std::string name;                ///< empty: the default
   std::chrono::seconds max_age{0}; ///< 0: the default, which for --once is not to be expected again
+  bool every_member = false;
+  std::string public_key; ///< the recovery key that the source is to have; empty: any or none
+
+  [[nodiscard]] bool is_timer() const { return if_named || every_member; }
 };
 
 void run_backup_job(backup_job_options options, std::ostream& out);

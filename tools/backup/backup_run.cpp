@@ -1,6 +1,8 @@
 #include "tools/backup/backup_work.hpp"
 
+#include "store/backup_jobs.hpp"
 #include "tools/backup/backup_archive.hpp"
+#include "tools/backup/backup_origin.hpp"
 #include "tools/backup/content_copy.hpp"
 #include "tools/backup/log_copy.hpp"
 #include "tools/backup/recovery_keys.hpp"
@@ -13,15 +15,10 @@
 #include <algorithm>
 #include <atomic>
 #include <ctime>
-#include <filesystem>
 #include <ostream>
-#include <system_error>
 #include <thread>
 
-#include <fcntl.h>
-#include <sys/file.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 namespace holdfast::cli {
 
@@ -39,27 +36,9 @@ constexpr auto lag_limit = std::chrono::seconds(15); ///< without a new entry fr
 constexpr auto longest_rescan_wait = std::chrono::minutes(5);
 constexpr auto look_pause = std::chrono::milliseconds(10);
 
-/// One folder, one process: two writers would mix their bytes. The lock goes with the process.
-class folder_lock {
-public:
-  explicit folder_lock(const std::string& folder) {
-    std::error_code error;
-    if (std::filesystem::create_directories(folder, error)) // everything that the cluster holds will be in it
-      std::filesystem::permissions(folder, std::filesystem::perms::owner_all, error);
-    handle_ = ::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (handle_ < 0)
-      throw failure{folder + " cannot be opened"};
-    if (::flock(handle_, LOCK_EX | LOCK_NB) == 0)
-      return;
-    ::close(handle_);
-    throw folder_in_use{"another holdfast backup run writes into " + folder};
-  }
-  ~folder_lock() { ::close(handle_); }
-  folder_lock(const folder_lock&) = delete;
-  folder_lock& operator=(const folder_lock&) = delete;
-
-private:
-  int handle_ = -1;
+/// The folder is a cluster's backup, but has a private key from the time when its source was standalone.
+struct clear_key_found : folder_failure {
+  using folder_failure::folder_failure;
 };
 
 /// The first backup of each UTC day hashes all content (0). Later ones hash what changed since the previous backup.
@@ -74,8 +53,8 @@ std::int64_t content_checked_until(const std::string& marker) {
 /// A backup is complete when the log has reached a confirmed position and all content that it names is on disk.
 class backup_runner {
 public:
-  backup_runner(const backup_wish& wish, std::ostream& out, std::size_t turn)
-      : wish_(wish), out_(out), marker_(wish.folder + "/content/checked"), turn_(turn),
+  backup_runner(const backup_wish& wish, std::ostream& out, std::size_t turn, bool may_restart)
+      : wish_(wish), out_(out), marker_(wish.folder + "/content/checked"), turn_(turn), may_restart_(may_restart),
         content_(
             wish.folder, [this] { return wish_.connect(turn_); }, false),
         log_(options()) {
@@ -103,6 +82,7 @@ public:
 
   /// Identifies the source that was asked last.
   [[nodiscard]] std::size_t turn() const { return turn_; }
+  [[nodiscard]] const source_position& position() const { return position_; }
 
 private:
   using clock = std::chrono::steady_clock;
@@ -155,6 +135,11 @@ private:
     scanned_ = false;
     const auto source = probe(turn_);
     confirm(*source);
+    if (wish_.timer && position_.awaits_cluster)
+      throw source_not_due{"this node has yet to found its cluster, and a backup would hold the API CA's key in "
+                           "clear text; nothing to do yet"};
+    if (wish_.prepare && wish_.prepare(*source, position_))
+      confirm(*source);
     refused_since_.reset();
     log_.expect(position_);
     const auto take = [&](const msg::stream_frame& frame, std::vector<msg::stream_frame>& answers) {
@@ -228,6 +213,8 @@ private:
     const auto& record = log_.record();
     const auto store = [this](const msg::blob& what, std::string_view bytes) { content_.store(what, bytes); };
     uses_.clear();
+    bool clear_key = false;
+    bool encrypts = false;
     for (const auto& run : record.runs) {
       if (run.number < first_unchecked_run_)
         continue;
@@ -237,8 +224,11 @@ private:
         throw folder_failure{found.log.error + ". See " + backup_command("verify", wish_.folder)};
       if (!found.log.error.empty())
         tell("warning: " + found.log.error + ". See " + backup_command("verify", wish_.folder));
-      if (head)
+      clear_key = clear_key || found.log.has_clear_key;
+      if (head) {
         key_warning_ = recovery_warning(wish_.folder, record, *found.log.state);
+        encrypts = encrypts_secrets(*found.log.state);
+      }
       for (auto& [id, use] : found.uses) {
         use.names = head ? use.names : 0;
         if (use.names > 0)
@@ -247,6 +237,10 @@ private:
           uses_[id] = std::move(use);
       }
     }
+    if (clear_key && encrypts && may_restart_)
+      throw clear_key_found{wish_.folder};
+    if (clear_key && encrypts)
+      tell(clear_key_warning(wish_.folder));
     for (const auto& [id, use] : uses_) {
       if (use.names == 0 && !is_gone(wish_.folder, id))
         content_.want_if_held(use.what);
@@ -352,6 +346,7 @@ private:
   std::string marker_;
   std::optional<progress_bar> bar_;
   std::atomic<std::size_t> turn_ = 0;
+  bool may_restart_;        ///< clear_key_found may be thrown
   bool scanned_ = false;    ///< the content of the log so far is queued, so new entries queue their own
   bool reached_ = false;    ///< the log has reached position_
   bool unreported_ = false; ///< a scan's result has not been printed
@@ -374,27 +369,45 @@ private:
   clock::duration rescan_wait_ = first_wait;
 };
 
+/// The operator of hosts that have lost their data is about to look for the backup in this folder.
+void require_successor(const backup_wish& wish, std::size_t turn, const source_position& position) {
+  const auto node = wish.connect(turn)->get("system/consensus/state", {{"lifecycle", "true"}});
+  if (text(node, "LifeCycle") == "fresh")
+    throw source_not_due{"the server has no data yet, so the backup of another cluster stays in " + wish.folder};
+  const backup_successor source{text(node, "ConsensusID"), position.ha_id.value_or(""), position.origin};
+  if (!may_archive(read_backup_subject(wish.folder), source, wish.timer))
+    throw foreign_backup{fmt::format(
+        "{} {}, which this one was not restored from. Nothing was changed. If the servers have lost their data, "
+        "restore that backup (recover/total-loss.md in the manual). To back up this cluster instead, first run: {}",
+        wish.folder, msg::other_cluster_phrase, backup_command("archive", wish.folder))};
+}
+
 } // namespace
 
 void run_backup(const backup_wish& wish, std::ostream& out) {
   const folder_lock alone(wish.folder);
   resume_archiving(wish.folder);
+  bool had_clear_key = false; // a source that still sends one must not fill previous/
   for (std::size_t turn = 0;;) {
-    std::optional<backup_runner> runner(std::in_place, wish, out, turn);
+    std::optional<backup_runner> runner(std::in_place, wish, out, turn, wish.auto_archive && !had_clear_key);
+    std::string why;
     try {
       (*runner)();
       return;
     } catch (const foreign_backup&) {
       if (!wish.auto_archive)
         throw;
-      turn = runner->turn();
+      require_successor(wish, runner->turn(), runner->position());
+      why = "the server is another cluster, or was restored";
+    } catch (const clear_key_found&) {
+      had_clear_key = true;
+      why = "warning: the backup has a private key in clear text from when its source was standalone, and should be "
+            "deleted with its copies";
     }
+    turn = runner->turn();
     runner.reset();
-    // A reinstalled host starts empty, and its operator is about to look for the backup in this folder.
-    if (text(wish.connect(turn)->get("system/consensus/state", {{"lifecycle", "true"}}), "LifeCycle") == "fresh")
-      throw empty_source{"the server has no data yet, so the backup of another cluster stays in " + wish.folder};
-    out << "the server is another cluster, or was restored: the earlier backup is now in "
-        << printable(archive_backup(wish.folder)) << ", and a new one begins" << std::endl;
+    out << why << ": the earlier backup is now in " << printable(archive_backup(wish.folder))
+        << ", and a new one begins" << std::endl;
   }
 }
 

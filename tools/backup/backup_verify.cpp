@@ -38,6 +38,8 @@ public:
     check_files(show);
     for (const auto& run : record_.runs)
       check_run(run, &run == &head);
+    if (clear_key_ && encrypts_)
+      out_ << printable(clear_key_warning(folder_)) << '\n';
     for (const auto& [id, path] : corrupt_)
       problems_.push_back(path + " is corrupt: delete it, then run the backup again");
     for (const auto& gap : gaps_of(record_))
@@ -65,6 +67,8 @@ private:
     for (const auto& one : report->problems)
       problems_.push_back(path + ": " + one);
     const auto found = scan_content(folder_, run, {}, watch(run));
+    clear_key_ = clear_key_ || found.log.has_clear_key;
+    encrypts_ = encrypts_ || (head && found.log.state && encrypts_secrets(*found.log.state));
     if (!found.log.error.empty())
       problems_.push_back(
           fmt::format("{}. This run is readable up to index {}", found.log.error, found.log.index));
@@ -136,6 +140,8 @@ private:
       starts_; ///< by branch and index
   std::uint64_t entries_ = 0;
   std::uint64_t hashes_ = 0;
+  bool clear_key_ = false;
+  bool encrypts_ = false; ///< at the end of the backup
 };
 
 } // namespace

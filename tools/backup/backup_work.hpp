@@ -3,6 +3,7 @@
 #pragma once
 
 #include "tools/backup/backup_folder.hpp"
+#include "tools/backup/source_position.hpp"
 #include "tools/client/session.hpp"
 
 #include <chrono>
@@ -28,9 +29,12 @@ struct backup_wish {
   std::function<std::unique_ptr<session>(std::size_t turn)> probe{};
   bool allow_stale = false; ///< accept a source that cannot confirm that it is current
   progress_sink show{};
-  bool auto_archive = false; ///< the backup of another cluster is moved aside (backup_archive.hpp)
+  bool auto_archive = false; ///< the backup of another cluster may be moved aside (backup_origin.hpp)
   /// Without `once`: called often, with what keeps the backup from being current, or with nothing. May be null.
   std::function<void(const std::string& error)> report{};
+  bool timer = false; ///< the source is whatever node runs on this host
+  /// Called with the first position of each connection. True: it has changed the source, which is asked again. May be null.
+  std::function<bool(session& source, const source_position& position)> prepare{};
 };
 /// Without `once` it ends only when the folder cannot be written or the credentials are refused.
 void run_backup(const backup_wish& wish, std::ostream& out);
@@ -50,6 +54,8 @@ struct restore_wish {
   bool partial = false;       ///< restore what is there, and list what is not
   std::string recovery_key{}; ///< path of the key file
   progress_sink show{};
+  std::string expected_ca{}; ///< path of a file that clients trust; the backup's API CA must be in it
+  bool trial = false;        ///< without the API CA and the installed certificate, and no successor of the cluster
 };
 /// What is written stands alone: a new ConsensusID, cluster id, secrets and roots; no `_cluster`.
 void restore_backup(const restore_wish& wish, std::ostream& out);

@@ -1,5 +1,6 @@
 #include "tools/backup/log_copy.hpp"
 
+#include "store/backup_jobs.hpp"
 #include "store/cluster_records.hpp"
 #include "store/entry_kinds.hpp"
 #include "tools/backup/backup_index.hpp"
@@ -274,9 +275,9 @@ bool log_copy::greet(const msg::stream::welcome& source) {
   if (source.version != msg::stream_version)
     return end("the server uses another version of the log stream: use the holdfast of its version");
   if (!is_same_service(source))
-    throw foreign_backup{options_.folder +
-                         " holds the backup of another cluster, or of this one before it was restored. "
-                         "Keep that folder, and give this server a new one, or add --auto-archive"};
+    throw foreign_backup{fmt::format("{} {}, or of this one before it was restored. Keep that folder, and give "
+                                     "this server a new one, or add --auto-archive",
+                                     options_.folder, msg::other_cluster_phrase)};
   if (epochs_restarted()) {
     record_.dissolved = expected_->dissolved;
     record_.epoch = {};

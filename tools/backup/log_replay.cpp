@@ -1,6 +1,7 @@
 #include "tools/backup/log_replay.hpp"
 
 #include "store/base_payload.hpp"
+#include "store/cluster_records.hpp"
 #include "store/entry_kinds.hpp"
 #include "tools/backup/seen_files.hpp"
 #include "tools/client/documents/document.hpp"
@@ -74,8 +75,16 @@ private:
     out_.first = log.base().index.value;
     out_.first_time_ms = to_ms(store_.state().time);
     out_.term = log.base().term.value;
+    store_.snapshot()->scan(msg::cluster_secrets_prefix, {}, [this](std::string_view, const msg::object_ref& secret) {
+      note_secret(secret->json);
+      return true;
+    });
     tell_base();
     return {};
+  }
+
+  void note_secret(std::string_view json) {
+    out_.has_clear_key = out_.has_clear_key || json.find("PRIVATE KEY-----") != std::string_view::npos;
   }
 
   void tell_base() {
@@ -181,6 +190,8 @@ private:
       return;
     const auto result = store_.apply(index, std::move(transaction));
     for (const auto& change : result.changes) {
+      if (change.prefix == msg::cluster_secrets_prefix)
+        note_secret(change.object->json);
       if (!names_content(change.prefix))
         continue;
       if (change.what == msg::change::action::remove)

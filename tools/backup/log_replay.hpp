@@ -24,6 +24,7 @@ struct replayed_log {
   std::uint64_t next_time_ms = 0; ///< of that entry
   /// The last entry that is not later than the target's time but follows one that is: the server's clock jumped. 0: none.
   std::uint64_t out_of_order = 0;
+  bool has_clear_key = false; ///< a private key was among the secrets unencrypted, as on a restored or dissolved node
 };
 
 /// What a caller wants to hear while a log is replayed. Any may be null.

@@ -235,8 +235,39 @@ recovered_secrets recover_secrets(const std::string& folder, const backup_record
   if (!key_file.empty() && sealed && !opened)
     throw failure{key_file + " is not the recovery key of " + folder +
                   ". Name the key that was set when the backup was made"};
+  if (!key_file.empty() && !out.encrypted)
+    throw failure{key_file + " is not the recovery key of " + folder +
+                  ": that backup was made without one, perhaps of another cluster. Name the right backup, or "
+                  "omit --recovery-key to restore this one"};
   out.lost = describe_loss(choose_param_secret(state, candidates, out.param_secret), certificate_lost);
   return out;
+}
+
+void require_known_ca(const std::string& folder, const backup_record& record, const std::string& trusted) {
+  constexpr std::string_view begin = "-----BEGIN CERTIFICATE-----";
+  const auto files = read_key_files(folder, record);
+  const auto pem = read_bytes(trusted);
+  if (pem.find(begin) == std::string::npos)
+    throw failure{trusted + " holds no PEM certificate: name the file that clients trust"};
+  for (auto at = pem.find(begin); at != std::string::npos; at = pem.find(begin, at + 1)) {
+    try {
+      if (std::ranges::count(files, net::pem_fingerprint(pem.substr(at)), &key_record::ca_id) > 0)
+        return;
+    } catch (const net::identity_error& error) {
+      throw failure{trusted + " holds an invalid certificate: " + error.what()};
+    }
+  }
+  throw failure{folder + " is not a backup of the cluster whose API CA is in " + trusted +
+                ". Name another backup, or omit --expect-ca to restore this one"};
+}
+
+bool encrypts_secrets(const replay::state_snapshot& state) {
+  return state.get(msg::cluster_secrets_prefix, "seal") != nullptr;
+}
+
+std::string clear_key_warning(const std::string& folder) {
+  return "warning: this backup has a private key in clear text from when its source was standalone. Run `" +
+         backup_command("archive", folder) + "`, back up again, and delete the earlier backup and its copies";
 }
 
 std::string recovery_warning(const std::string& folder, const backup_record& record,

@@ -36,12 +36,27 @@ struct recovered_secrets {
   bool ca_lost = false;
   bool encrypted = false; ///< the folder has, or should have, secrets for a recovery key
   std::string lost;       ///< what cannot be restored, for the operator; empty: nothing
+
+  /// Leaves out what would let a node pass for the cluster.
+  void drop_identity() {
+    certificate = certificate_key = {};
+    ca = {};
+    ca_lost = false;
+  }
 };
 
 /// `key_file` may be empty.
 [[nodiscard]] recovered_secrets recover_secrets(const std::string& folder, const backup_record& record,
                                                 const replay::state_snapshot& state,
                                                 const std::string& key_file);
+
+/// Throws unless the file `trusted` has an API CA that the backup's source has had.
+void require_known_ca(const std::string& folder, const backup_record& record, const std::string& trusted);
+
+/// Whether this is the state of a pair or cluster, whose log has its secrets encrypted.
+[[nodiscard]] bool encrypts_secrets(const replay::state_snapshot& state);
+/// For the backup of such a source, if replayed_log::has_clear_key is set for one of its runs.
+[[nodiscard]] std::string clear_key_warning(const std::string& folder);
 
 /// What a restore of that state would lose because no recovery key is set. Empty: nothing.
 [[nodiscard]] std::string recovery_warning(const std::string& folder, const backup_record& record,

@@ -11,6 +11,7 @@
 #include "store/param_secret.hpp"
 #include "store/system_secrets.hpp"
 #include "tools/backup/backup_index.hpp"
+#include "tools/backup/backup_origin.hpp"
 #include "tools/backup/content_file.hpp"
 #include "tools/backup/content_index.hpp"
 #include "tools/backup/log_replay.hpp"
@@ -137,7 +138,8 @@ void expect_backups_again(replay::object_store& store, const msg::object_view& b
 }
 
 /// The state as a node finds it that has just cut its log.
-replay::snapshot_ptr lone_state(const replayed_log& log, const recovered_secrets& secrets) {
+replay::snapshot_ptr lone_state(const replayed_log& log, const recovered_secrets& secrets,
+                                const std::optional<msg::restore_origin>& origin) {
   replay::object_store store;
   store.load(log.state->state());
   forget_cluster(store);
@@ -152,6 +154,9 @@ replay::snapshot_ptr lone_state(const replayed_log& log, const recovered_secrets
                                  std::string(msg::secure_param_secret), msg::secret_json(secrets.param_secret)});
   if (secrets.ca.wanted)
     msg::put_api_ca(recover, *store.snapshot(), secrets.ca);
+  if (origin || msg::read_restore_origin(*log.state))
+    recover.mutations.push_back({std::string(msg::restore_prefix), std::string(msg::restore_origin_key),
+                                 origin ? std::optional(json::encode(*origin)) : std::nullopt});
   if (!recover.mutations.empty())
     store.apply(store.applied_index() + 1, std::move(recover));
   store.apply(store.applied_index() + 1, msg::activation{{}, store.state().active.epoch});
@@ -295,13 +300,14 @@ public:
   new_base_root(const new_base_root&) = delete;
   new_base_root& operator=(const new_base_root&) = delete;
 
-  void begin(const replayed_log& log, const recovered_secrets& secrets) {
+  void begin(const replayed_log& log, const recovered_secrets& secrets,
+             const std::optional<msg::restore_origin>& origin) {
     fs::permissions(path_, fs::perms::owner_all);
     for (const auto* name : {"wal", "raft", "tftpboot/.holdfast"}) {
       fs::create_directories(fs::path(path_) / name);
       fs::permissions(fs::path(path_) / name, fs::perms::owner_all);
     }
-    const auto state = lone_state(log, secrets);
+    const auto state = lone_state(log, secrets, origin);
     end_ = {{state->applied_index()}, {std::max<std::uint64_t>(log.term, 1)}};
     write_log(path_, state->state(), end_.term.value, raft::parse_node_id(node_).value());
     const net::pem_pair installed(secrets.certificate, secrets.certificate_key);
@@ -347,7 +353,14 @@ void restore_node(const restore_wish& wish, std::ostream& out) {
   const auto& log = point.log;
   if (!index.problem.empty())
     point.warnings.push_back(index.problem);
-  const auto secrets = recover_secrets(wish.folder, index.record, *log.state, wish.recovery_key);
+  if (!wish.expected_ca.empty())
+    require_known_ca(wish.folder, index.record, wish.expected_ca);
+  auto secrets = recover_secrets(wish.folder, index.record, *log.state, wish.recovery_key);
+  std::optional<msg::restore_origin> origin;
+  if (wish.trial)
+    secrets.drop_identity();
+  else
+    origin = make_restore_origin(index.record, *log.state, log.time_ms, static_cast<std::uint64_t>(msg::wall_ms()));
   std::vector<std::string> lost;
   if (!secrets.lost.empty() && !wish.recovery_key.empty())
     lost.push_back("this recovery key does not recover " + secrets.lost);
@@ -368,7 +381,7 @@ void restore_node(const restore_wish& wish, std::ostream& out) {
 
   std::optional<new_base_root> root;
   if (!wish.dry_run)
-    root.emplace(wish.base_root).begin(log, secrets);
+    root.emplace(wish.base_root).begin(log, secrets, origin);
   const auto files = restore_files(wish, point, lost);
   require_complete(wish, lost);
   if (root)

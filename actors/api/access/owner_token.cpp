@@ -29,8 +29,10 @@ const std::string& backup_token() {
 
 bool is_relayed_backup_call(const net::http_head& head) {
   // A request for the stream is relayed only by this node itself, to have the log compacted.
-  return (head.path == "/api/v3/system/backup/position" || head.path == "/api/v3/system/backup/report" ||
-          head.path == "/api/v3/system/standby/stream") &&
+  // PUT backup/key could replace the key.
+  const bool presets_key = head.path == "/api/v3/system/backup/key" && head.method == net::http_method::post;
+  return (presets_key || head.path == "/api/v3/system/backup/position" ||
+          head.path == "/api/v3/system/backup/report" || head.path == "/api/v3/system/standby/stream") &&
          net::same_secret(head.header("authorization"), "Bearer " + backup_token()) &&
          comes_from_this_host(head);
 }

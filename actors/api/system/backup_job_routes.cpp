@@ -4,6 +4,7 @@
 #include "actors/api/http/first_loop.hpp"
 #include "store/backup_jobs.hpp"
 #include "store/backup_record.hpp"
+#include "util/json_value.hpp"
 #include "util/log_line.hpp"
 #include "util/shell_word.hpp"
 #include "util/utf8.hpp"
@@ -22,6 +23,55 @@ api_error backup_job_error(const request_context& ctx, std::string why, unsigned
   return api_error({"system", "backup", ctx.head().method_name, {std::move(why)}, status});
 }
 
+constexpr std::string_view lost_backups =
+    "every member that made a backup has since been removed or replaced";
+
+/// The ConsensusIDs of backup-host/.
+std::vector<std::string> backup_hosts(const msg::object_view& view) {
+  std::vector<std::string> out;
+  view.scan(msg::cluster_prefix, msg::backup_host_keys, [&out](std::string_view key, const msg::object_ref&) {
+    if (!key.starts_with(msg::backup_host_keys))
+      return false;
+    out.emplace_back(key.substr(msg::backup_host_keys.size()));
+    return true;
+  });
+  return out;
+}
+
+msg::mutation backup_host_change(const std::string& id, std::optional<std::string> json) {
+  return {std::string(msg::cluster_prefix), std::string(msg::backup_host_keys) + id, std::move(json)};
+}
+
+bool is_present_member(const msg::object_view& view, const std::string& id) {
+  return view.get(msg::cluster_prefix, msg::member_key(id)) != nullptr;
+}
+
+/// The timers' backups are on the members' own disks, and leave with them.
+bool are_timer_backups_lost(const msg::object_view& view, const msg::backup_record& turn) {
+  const auto is_present = [&view](const std::string& id) { return is_present_member(view, id); };
+  if (turn.made_ms == 0 || is_present(turn.member) || std::ranges::any_of(backup_hosts(view), is_present))
+    return false;
+  const auto global = msg::read_cluster_facts(view).global;
+  return global && global->consensus_enabled;
+}
+
+/// A backup of `backup run --every-member`. A vacant turn goes to its member, so that timers with --if-named add no other.
+void record_timer_backup(msg::transaction& tx, const msg::object_view& view, const std::string& member,
+                         std::uint64_t now_ms) {
+  auto turn = msg::read_backup_record(view);
+  if (!is_present_member(view, turn.member))
+    turn = {member, now_ms};
+  turn.made_ms = now_ms;
+  tx.mutations.push_back({std::string(msg::cluster_prefix), std::string(msg::backup_key), to_json(turn)});
+  if (!is_present_member(view, member) || msg::read_cluster_facts(view).format() < msg::backup_host_format)
+    return;
+  for (const auto& id : backup_hosts(view)) {
+    if (!is_present_member(view, id))
+      tx.mutations.push_back(backup_host_change(id, std::nullopt));
+  }
+  tx.mutations.push_back(backup_host_change(member, "{}"));
+}
+
 /// With the timers, if a member has been chosen for them. Without a limit of their own, they have two days.
 std::vector<msg::backup_job> expected_backups(const msg::object_view& view) {
   constexpr std::uint64_t two_days_s = 172'800;
@@ -37,7 +87,11 @@ std::vector<msg::backup_job> expected_backups(const msg::object_view& view) {
 
 awaitable<net::http_response> get_backup_jobs(request_context& ctx, system_services&) {
   const auto view = co_await ctx.view();
-  co_return json_response(json::encode(expected_backups(*view)));
+  auto jobs = expected_backups(*view);
+  if (const auto timer = std::ranges::find(jobs, msg::timer_job, &msg::backup_job::name);
+      timer != jobs.end() && are_timer_backups_lost(*view, msg::read_backup_record(*view)))
+    timer->error = lost_backups;
+  co_return json_response(json::encode(jobs));
 }
 
 awaitable<net::http_response> post_backup_report(request_context& ctx, system_services& with) {
@@ -58,9 +112,13 @@ awaitable<net::http_response> post_backup_report(request_context& ctx, system_se
   const auto view = co_await ctx.view();
   const auto jobs = msg::read_backup_jobs(*view);
   const auto known = std::ranges::find(jobs, job.name, &backup_job::name);
-  if (known == jobs.end() && ends_limit)
+  const auto report = json::parse(body);
+  const auto member = report && job.name == msg::timer_job && job.error.empty()
+                          ? json::string_at(*report, "Member").substr(0, backup_job::longest_name)
+                          : std::string();
+  if (known == jobs.end() && ends_limit && member.empty())
     co_return empty_response();
-  if (known == jobs.end() && jobs.size() >= backup_job::most)
+  if (known == jobs.end() && !ends_limit && jobs.size() >= backup_job::most)
     throw backup_job_error(ctx, "Too many backups are expected: remove one with holdfast backup forget NAME",
                            http_status::conflict);
   const auto now_ms = static_cast<std::uint64_t>(with.shared.now().ms);
@@ -69,10 +127,13 @@ awaitable<net::http_response> post_backup_report(request_context& ctx, system_se
   job.made_ms = job.error.empty() ? now_ms : before.made_ms;
   job.error = msg::as_utf8(job.error.substr(0, backup_job::longest_error));
   msg::transaction tx;
-  tx.mutations.push_back({std::string(msg::cluster_prefix), job.key(),
-                          ends_limit ? std::nullopt : std::optional(json::encode(job))});
+  if (known != jobs.end() || !ends_limit)
+    tx.mutations.push_back({std::string(msg::cluster_prefix), job.key(),
+                            ends_limit ? std::nullopt : std::optional(json::encode(job))});
+  if (!member.empty())
+    record_timer_backup(tx, *view, member, now_ms);
   co_await ctx.write(std::move(tx), view);
-  co_return empty_response();
+  co_return member.empty() ? empty_response() : json_response(json::encode(job));
 }
 
 awaitable<net::http_response> delete_backup_job(request_context& ctx, system_services&) {
@@ -84,8 +145,11 @@ awaitable<net::http_response> delete_backup_job(request_context& ctx, system_ser
                            http_status::not_found);
   msg::transaction tx;
   tx.mutations.push_back({std::string(msg::cluster_prefix), job.key(), std::nullopt});
-  if (job.name == msg::timer_job)
+  if (job.name == msg::timer_job) {
     tx.mutations.push_back({std::string(msg::cluster_prefix), std::string(msg::backup_key), std::nullopt});
+    for (const auto& id : backup_hosts(*view))
+      tx.mutations.push_back(backup_host_change(id, std::nullopt));
+  }
   co_await ctx.write(std::move(tx), view);
   msg::log_line("backup_forgotten")
       .with("principal", ctx.who->name())
@@ -111,6 +175,8 @@ void report_backup_jobs(const msg::object_view& view, std::uint64_t now_ms) {
   }
   msg::log_line("backup_job_failed").track(fmt::to_string(fmt::join(failed, "; ")));
   msg::log_line("backup_job_overdue").track(fmt::to_string(fmt::join(overdue, "; ")));
+  msg::log_line("backup_job_lost")
+      .track(are_timer_backups_lost(view, msg::read_backup_record(view)) ? lost_backups : "");
 }
 
 void add_backup_job_routes(router& into, system_services& with) {

@@ -1,6 +1,7 @@
 // system/backup: the position that a current backup must reach, and the recovery key. In a cluster the active member responds.
 #include "actors/api/system/system_services.hpp"
 
+#include "actors/api/access/owner_token.hpp"
 #include "crypto/digest.hpp"
 #include "crypto/random.hpp"
 #include "crypto/sealed_value.hpp"
@@ -9,6 +10,7 @@
 #include "net/tls/signature.hpp"
 #include "objects/model/model.hpp"
 #include "store/api_ca.hpp"
+#include "store/backup_jobs.hpp"
 #include "store/backup_record.hpp"
 #include "store/key_records.hpp"
 #include "store/param_secret.hpp"
@@ -41,7 +43,7 @@ std::string secrets_for_backup(const msg::object_view& view, const net::pem_pair
   }
   const auto ca = msg::read_api_ca(view).value_or(msg::api_ca_record{});
   if (ca.wanted)
-    secrets.ca = msg::api_ca_record{true, ca.issues, ca.cert, ca.key};
+    secrets.ca = ca.for_backup();
   const auto plain = json::encode(secrets);
   const auto ca_id = ca.is_pending() ? "pending" : ca.wanted ? net::pem_fingerprint(ca.cert) : std::string();
   const auto sealed = net::seal_value(key, plain);
@@ -50,6 +52,18 @@ std::string secrets_for_backup(const msg::object_view& view, const net::pem_pair
   return json::encode_object("Id", id, "RecoveryKey", key, "HasCertificate", installed, "CA",
                              ca.wanted ? std::optional(ca_id) : std::nullopt, "Sealed",
                              sealed ? std::optional(json::verbatim(sealed_json)) : std::nullopt);
+}
+
+/// Without RS_HA_PEERS, a restored node may also stay standalone. Its operator gets some time for `ha init`.
+bool awaits_cluster(const msg::object_view& view, system_services& with) {
+  constexpr std::uint64_t founding_ms = 1'800'000;
+  if (!with.node.ha_state()->roots.empty() ||
+      msg::read_api_ca(view).value_or(msg::api_ca_record{}).key.empty())
+    return false;
+  const auto now_ms = static_cast<std::uint64_t>(with.shared.now().ms);
+  const auto restored_ms = msg::read_restore_origin(view).value_or(msg::restore_origin{}).restored_ms;
+  return with.shared.node.status(std::nullopt).awaits_enrolment ||
+         std::max(now_ms, restored_ms) - std::min(now_ms, restored_ms) < founding_ms;
 }
 
 awaitable<net::http_response> get_backup_position(request_context& ctx, system_services& with) {
@@ -78,7 +92,9 @@ awaitable<net::http_response> get_backup_position(request_context& ctx, system_s
                                       .dissolved = dissolved ? dissolved->rev.value : 0,
                                       .ha_id = with.node.ha_state()->ha_id,
                                       .epoch = fence.now.which,
-                                      .secrets = secrets_for_backup(*view, with.node.certificate())};
+                                      .secrets = secrets_for_backup(*view, with.node.certificate()),
+                                      .origin = msg::read_restore_origin(*view),
+                                      .awaits_cluster = awaits_cluster(*view, with)};
   co_return json_response(json::encode(position));
 }
 
@@ -100,10 +116,15 @@ msg::transaction recovery_key_transaction(const msg::object_view& view, const st
   return tx;
 }
 
-awaitable<net::http_response> put_recovery_key(request_context& ctx, system_services&) {
+/// POST never replaces a key, so the node's own backup account may use it: that account belongs to the daemon's user, who
+/// can read the secrets on disk.
+awaitable<net::http_response> set_recovery_key(request_context& ctx, system_services&) {
   const auto refuse = [&ctx](std::string why, unsigned status) {
     return api_error({"system", "backup", ctx.head().method_name, {std::move(why)}, status});
   };
+  if (!ctx.who->superuser() && ctx.who->name() != backup_account_name)
+    throw refuse("Only a superuser or the node's built-in backup account may set the recovery key",
+                 http_status::forbidden);
   const auto body = co_await ctx.json_body(1024);
   rapidjson::Document doc;
   const auto key = msg::parse_object(body, doc) ? msg::text_at(doc, "PublicKey") : std::string();
@@ -114,9 +135,10 @@ awaitable<net::http_response> put_recovery_key(request_context& ctx, system_serv
   const auto stored = stored_recovery_key(*view);
   if (stored == key)
     co_return empty_response();
-  if (!stored.empty() && !ctx.force())
+  if (!stored.empty() && !(ctx.force() && ctx.head().method == net::http_method::put))
     throw refuse(
-        "Another recovery key is set. --force replaces it; keep the old key for the backups made so far",
+        "Another recovery key is set. holdfast backup key FILE --force replaces it; keep the old key "
+        "for the backups made so far",
         http_status::conflict);
   auto tx = recovery_key_transaction(*view, key);
   const auto written = co_await ctx.write(std::move(tx), view);
@@ -156,6 +178,10 @@ std::string unprotected_secrets(const msg::object_view& view, system_services& w
   add(encrypted && with.has_secure_params, "all secure param values");
   add(encrypted && view.count(msg::sealed_keys_prefix) > 0, "all sealed keys");
   add(with.operator_certificate, "the installed API certificate");
+  // Every cluster has a CA, so it counts only once there is a backup that lacks it.
+  add(!with.node.ha_state()->roots.empty() && view.get(msg::cluster_secrets_prefix, msg::api_ca_key) &&
+          (view.get(msg::cluster_prefix, msg::backup_key) || !msg::read_backup_jobs(view).empty()),
+      "the API CA that clients trust");
   return lost;
 }
 
@@ -163,7 +189,9 @@ void add_backup_routes(router& into, system_services& with) {
   into.add(net::http_method::get, "system/backup/position", admit::right("system", "backup"),
            bind_handler(get_backup_position, with));
   into.add(net::http_method::put, "system/backup/key", admit::superuser(),
-           bind_handler(put_recovery_key, with));
+           bind_handler(set_recovery_key, with));
+  into.add(net::http_method::post, "system/backup/key", admit::right("system", "backup"),
+           bind_handler(set_recovery_key, with));
 }
 
 } // namespace holdfast::api

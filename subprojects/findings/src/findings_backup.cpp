@@ -1,5 +1,6 @@
 // Findings about backups that are expected and do not happen. Members report the causes as errors named backup_*.
 #include "findings/findings_parts.hpp"
+#include "store/backup_jobs.hpp"
 
 #include <fmt/format.h>
 
@@ -14,12 +15,20 @@ constexpr const char* timer_remedy = "check `systemctl status holdfast-backup.ti
                                      "on purpose, run `holdfast backup forget timer`";
 constexpr const char* job_remedy =
     "see the log of that backup on its host; if it was retired on purpose, run `holdfast backup forget NAME`";
+constexpr const char* other_cluster_remedy =
+    "if the hosts have lost their data, restore that backup (recover/total-loss.md in the manual). To keep "
+    "this cluster instead, run `holdfast backup archive DIR` on that host, then `systemctl start "
+    "holdfast-backup`";
 
 void examine_backup_errors(const examined_member& member, std::vector<finding>& out) {
   // Without an active member, its records are outdated and no backup can succeed: that is the finding.
   const bool current = !member.health.consensus.active_id.empty();
   for (const auto& row : member.health.errors) {
-    if (row.event == "backup_timer_failed")
+    if (row.event == "backup_timer_failed" && row.reason.find(msg::other_cluster_phrase) != std::string::npos)
+      out.push_back({"backup-other-cluster", severity::error, member.id,
+                     "makes no backups: " + row.reason.substr(0, row.reason.find(". ")),
+                     other_cluster_remedy});
+    else if (row.event == "backup_timer_failed")
       out.push_back({"backup-failed", severity::warning, member.id, "its last backup failed: " + row.reason,
                      "on that host, see `journalctl -u holdfast-backup`, fix the cause, and run `systemctl "
                      "start holdfast-backup`"});
@@ -27,6 +36,11 @@ void examine_backup_errors(const examined_member& member, std::vector<finding>& 
       out.push_back({"backup-old", severity::warning, "", row.reason, timer_remedy});
     else if (current && row.event == "backup_job_failed")
       out.push_back({"backup-failed", severity::warning, "", row.reason, job_remedy});
+    else if (current && row.event == "backup_job_lost")
+      out.push_back(
+          {"backup-missing", severity::warning, "", row.reason,
+           "on every member, run `systemctl enable --now holdfast-backup.timer` and `systemctl start "
+           "holdfast-backup`"});
     else if (current && row.event == "backup_job_overdue")
       out.push_back({"backup-missing", severity::warning, "", row.reason, job_remedy});
   }

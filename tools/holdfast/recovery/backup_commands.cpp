@@ -1,4 +1,4 @@
-// backup run, verify, list, key, jobs and forget; restore (B-11).
+// backup run, verify, list, archive, key, jobs and forget; restore (B-11).
 #include "nodefiles/backup_timer.hpp"
 #include "store/backup_jobs.hpp"
 #include "tools/backup/backup_archive.hpp"
@@ -6,6 +6,7 @@
 #include "tools/backup/moment.hpp"
 #include "tools/backup/recovery_keys.hpp"
 #include "tools/client/documents/json_access.hpp"
+#include "tools/client/documents/printable.hpp"
 #include "tools/holdfast/commands/command_output.hpp"
 #include "tools/holdfast/recovery/recovery_commands.hpp"
 #include "util/json_text.hpp"
@@ -72,12 +73,14 @@ void start_backup(run_words words, context& c) {
   job.make_transport = c.make_transport;
   job.wish.show = c.config.person.show;
   job.hooks_to_stderr = c.config.output.wants_json();
-  if (job.hooks.empty() && job.if_named)
+  if (job.hooks.empty() && job.is_timer())
     job.hooks = default_backup_hooks;
+  if (job.public_key.empty() && job.is_timer())
+    job.public_key = util::trim(c.env("RS_BACKUP_PUBLIC_KEY"));
   std::optional<json_message_lines> lines;
   std::ostream out(job.hooks_to_stderr && !job.wish.once ? &lines.emplace(c.result_stream()) : c.out->rdbuf());
   const auto tell_daemon = [&](const std::string& error) {
-    const auto unsaved = job.if_named ? cluster::save_backup_outcome(c.config.base_root, error) : "";
+    const auto unsaved = job.is_timer() ? cluster::save_backup_outcome(c.config.base_root, error) : "";
     if (!unsaved.empty())
       c.warnings()(unsaved);
   };
@@ -111,21 +114,28 @@ void add_run(CLI::App& group, context& c) {
       run->add_flag("--if-named", job.if_named,
                     "for a timer on every member: run only on the member that the cluster has designated");
   named->needs(once);
+  auto* every = run->add_flag("--every-member", job.every_member,
+                              "for a timer on every member: each one backs up the node on its own host");
+  every->needs(once)->excludes(named);
+  run->add_option("--public-key", job.public_key,
+                  "set this recovery key if there is none; see backup key --offline (for a timer: RS_BACKUP_PUBLIC_KEY)")
+      ->needs(once);
   run->add_option("--hooks", job.hooks,
-                  std::string("run the programs in this folder after a complete backup; with --if-named: ") +
+                  std::string("run the programs in this folder after a complete backup; for a timer: ") +
                       default_backup_hooks)
       ->needs(once);
   run->add_option("--keep", w->keep,
                   "retention period, for example 30d (RS_BACKUP_KEEP); default: keep everything");
   run->add_flag("--auto-archive", job.wish.auto_archive,
-                "move the backup of another cluster, as after a restore, to DIR/previous and start a new one");
+                "after a restore, move the earlier backup to DIR/previous and start a new one");
   run->add_option("--max-age", w->max_age,
                   "raise a finding if this backup does not succeed again in time, for example 26h "
                   "(RS_BACKUP_MAX_AGE); default: 90s without --once");
-  run->add_option("--name", job.name, "name of this backup in findings; default: HOST:DIR")->excludes(named);
+  run->add_option("--name", job.name, "name of this backup in findings; default: HOST:DIR")
+      ->excludes(named, every);
   run->add_flag("--allow-stale", job.wish.allow_stale,
                 "accept a source that cannot confirm it is current, such as a member without quorum")
-      ->excludes(named);
+      ->excludes(named, every);
   run->callback([w, &c] { start_backup(*w, c); });
 }
 
@@ -168,12 +178,18 @@ void mention_archive(const std::string& folder, const context& c) {
 void add_recovery_key(CLI::App& group, context& c) {
   auto file = std::make_shared<std::string>();
   auto* key = group.add_subcommand(
-      "key", "set the recovery key, so that backups include secure params and the API certificate");
+      "key", "set the recovery key, so that backups include secure params, the API CA and the API certificate");
   key->add_option("file", *file,
                   "the private key; created if it does not exist. --force replaces a different key")
       ->required();
-  key->callback([file, &c] {
+  auto offline = std::make_shared<bool>(false);
+  key->add_flag("--offline", *offline, "contact no server, and print the public key for RS_BACKUP_PUBLIC_KEY");
+  key->callback([file, offline, &c] {
     require_local_directory(*file);
+    if (*offline) {
+      *c.out << make_recovery_key(*file) << '\n';
+      return;
+    }
     static_cast<void>(c.server().endpoint()); // log in first, so that a mistake leaves no unused key behind
     const auto body = msg::json_object().text("PublicKey", make_recovery_key(*file)).take();
     static_cast<void>(c.server().send("PUT", "system/backup/key", body));
@@ -198,7 +214,11 @@ void add_restore(CLI::App& app, context& c) {
   restore->add_flag("--dry-run", w->wish.dry_run, "check what would be restored, and write nothing");
   restore->add_option("--branch", w->branch, "restore from this branch; see holdfast backup list");
   restore->add_option("--recovery-key", w->wish.recovery_key,
-                      "the file from holdfast backup key, for secure params and the API certificate");
+                      "the file from holdfast backup key, for secure params, the API CA and the API certificate");
+  restore->add_option("--expect-ca", w->wish.expected_ca,
+                      "the CA file of the clients; refuse the backup of any other cluster");
+  restore->add_flag("--trial", w->wish.trial,
+                    "leave out the API CA and the API certificate, so that the node cannot pass for the cluster");
   restore->add_flag("--partial", w->wish.partial, "restore an incomplete backup, and list what is missing");
   restore->callback([w, &c] {
     w->wish.to = read_target(w->to);
@@ -229,6 +249,14 @@ void add_backup_commands(CLI::App& app, context& c) {
                                       "FromTime", "ToTime", "Restorable", "Missing"};
     mention_archive(*folder, c);
     c.print(list_backup(*folder));
+  });
+  auto* archive = group->add_subcommand("archive", "move a backup to DIR/previous, so that a new one can begin");
+  archive->add_option("dir", *folder, "the folder")->required();
+  archive->callback([folder, &c] {
+    const auto moved = archive_on_request(*folder);
+    *c.out << printable(moved.empty() ? *folder + " holds no backup, so nothing was moved."
+                                      : "The backup is now in " + moved + ", and the next run begins a new one.")
+           << '\n';
   });
   add_recovery_key(*group, c);
   add_backup_jobs(*group, c);

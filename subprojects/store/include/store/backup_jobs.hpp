@@ -1,6 +1,7 @@
 // The backups that a cluster expects, apart from the turn of its timers (backup_record.hpp). In the replicated store:
 //
 //   _cluster  backup-job/<name>  {Name, MaxAgeS, SinceMs, MadeMs, Error}
+//   _cluster  backup-host/<id>   {}: the timer of the member with this ConsensusID has made a backup. From log format 6 on
 //
 // Earlier releases replicate these records and ignore them. Pure; any thread.
 #pragma once
@@ -19,6 +20,10 @@ namespace holdfast::msg {
 inline constexpr std::string_view backup_job_keys = "backup-job/";
 /// The name that the timers of all members share.
 inline constexpr std::string_view timer_job = "timer";
+inline constexpr std::string_view backup_host_keys = "backup-host/";
+inline constexpr std::uint64_t backup_host_format = 6;
+/// Part of a timer's failure if it has kept such a backup. The finding backup-other-cluster depends on it.
+inline constexpr std::string_view other_cluster_phrase = "holds the backup of another cluster";
 
 struct backup_job {
   static constexpr std::size_t most = 64;
