@@ -130,7 +130,7 @@ void add_view(const health_inputs& from, const msg::consensus_status& status, ms
 /// `cluster` told the API about the role before it went down.
 std::string write_refusal_of(const health_inputs& from, const msg::consensus_status& status) {
   if (from.node.role == msg::node_role::forming)
-    return "this node has not joined its cluster yet";
+    return "this node has not joined its cluster yet, or that cluster may not serve";
   if (!status.leads())
     return status.write_refusal;
   for (const auto actor : {part::api, part::replay}) {
