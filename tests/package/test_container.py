@@ -6,6 +6,7 @@ import hashlib
 import json
 import os
 import pathlib
+import re
 import shlex
 import shutil
 import signal
@@ -26,7 +27,7 @@ pytestmark = [pytest.mark.heavy, pytest.mark.root]
 
 PACKAGE = pathlib.Path(__file__).resolve().parents[2] / "tools/package"
 COMPOSE = yaml.safe_load((PACKAGE / "deploy/compose.yaml").read_text())
-SECRETS = {"cluster-secret": "the-secret-of-three-containers", "admin-password": "the password of the containers"}
+SECRETS = {"cluster/secret": "the-secret-of-three-containers", "admin-password": "the password of the containers"}
 # A setting that this test does not apply would go untested. The first four concern only an engine.
 APPLIED = {"pull_policy", "restart", "stop_grace_period", "ports", "image", "read_only", "cap_drop", "security_opt", "tmpfs", "secrets",
            "networks", "environment", "healthcheck", "hostname", "volumes"}
@@ -66,6 +67,7 @@ class Container:
         self.project, self.k, self.name, self.service = project, k, name, service
         self.node, self.address = project.place.node(name), f"10.77.0.1{k}"
         volume, self.mount_point = service["volumes"][0].split(":")
+        self.bind_mounts = [re.fullmatch(r"\./(.*):(.*):ro", text).groups() for text in service["volumes"][1:]]
         self.volume = project.place.path / volume
         project.rig_run(k, "ip link del r0")
 
@@ -86,6 +88,7 @@ class Container:
                  *(f"mount -t tmpfs tmpfs {root}{path}" for path in self.service["tmpfs"]),
                  *(f"mount --bind -o ro {folder}/{COMPOSE['secrets'][name]['file']} {root}/run/secrets/{name}"
                    for name in self.service["secrets"]),
+                 *(f"mount --bind -o ro {folder}/{source} {root}{target}" for source, target in self.bind_mounts),
                  *(f"mount --bind -o ro {source} {root}{target}" for source, target in mounts), 'exec "$@"']
         with self.node.log_path.open("ab") as log:
             self.node.process = subprocess.Popen(
@@ -116,12 +119,14 @@ class Project:
     def __init__(self, rig, place, image):
         self.rig, self.place, self.root = rig, place, place.path / "root"
         self.image, self.config = unpack(image, self.root)
-        for name in ("etc/hosts", *(f"run/secrets/{name}" for name in SECRETS)):  # a runtime creates its mount points
+        for name in ("etc/hosts", *(f"run/secrets/{name}" for name in COMPOSE["secrets"])):  # a runtime creates its mount points
             (self.root / name).parent.mkdir(exist_ok=True)
             (self.root / name).touch()
-        (place.path / "secrets").mkdir()
+        (self.root / "run/cluster").mkdir()
+        (place.path / "secrets").mkdir(0o700)
+        (place.path / "secrets/cluster").mkdir()
         for name, text in SECRETS.items():
-            (place.path / COMPOSE["secrets"][name]["file"]).write_text(text + "\n")
+            (place.path / "secrets" / name).write_text(text + "\n")
         self.containers = [Container(self, k, *row) for k, row in enumerate(COMPOSE["services"].items(), 1)]
         self.publish_names()
 
@@ -198,6 +203,15 @@ def test_replaces_a_lost_volume(project):
     lost.start()
     project.wait_healthy()
     expect_all_data(project)
+
+
+@pytest.mark.after("test_forms_unprivileged")
+def test_follows_a_secret_that_is_replaced_by_a_rename(project):
+    """Only a container that starts afterwards would see the new file if the file itself were mounted."""
+    (project.place.path / "secrets/next").write_text("another secret of three containers\n")
+    (project.place.path / "secrets/next").rename(project.place.path / "secrets/cluster/secret")
+    test_replaces_a_lost_volume(project)
+    expect(not any("mounted by itself" in one.node.log_text() for one in project.containers), "the daemon warns about the recipe")
 
 
 @pytest.mark.after("test_forms_unprivileged")

@@ -1,4 +1,5 @@
-"""A cluster that release 0.4.0 founded keeps its certificates until it is switched to the API CA.
+"""A cluster that release 0.4.0 founded keeps its certificates until it is switched to the API CA. One of 0.5.0 gets a
+successor of its CA only once the upgrade is finished.
 
     ca_switch.py DAEMON HOLDFAST
 """
@@ -17,13 +18,30 @@ from harness import wait_for
 from stored_set import StoredSet
 from timing import DEADLINE
 
-NAME = "0.4.0-cluster"
 OWN = "node.holdfast.internal"
 
 
-def check(place, cli):
+def unpack(place):
     subprocess.run(["tar", "--no-same-owner", "--warning=no-timestamp", "-xpzf", place.archive, "-C", place.path], check=True)
     place.add_nodes(len(json.loads((place.path / "expected.json").read_text())["ids"]), *STEADY)
+
+
+def check_successor(place, cli):
+    unpack(place)
+    first = place.nodes[0]
+    start(place)
+    wait_for(lambda: quietly(lambda: first.client().call("POST", "profiles", {"Name": "ready"})), DEADLINE, "an active member")
+    code, _, err = cli.run(first, "system", "certs", "ca", "--prepare-successor")
+    expect(code == 1 and "ha upgrade --finish" in err, err)
+    wait_for(lambda: cli.run(first, "ha", "upgrade", "--finish")[0] == 0, DEADLINE, "the new log format")
+    successor = json.loads(ok(cli, first, "system", "certs", "ca", "--prepare-successor"))["Successor"]
+    ok(cli, first, "system", "certs", "ca", "--use-successor", successor)
+    new = export(cli, first, "new")
+    expect(all(accepts(new, node, select=OWN) for node in place.nodes), "a member has not switched")
+
+
+def check_switch(place, cli):
+    unpack(place)
     first, second, absent = place.nodes
     stored = json.loads((first.root / "raft/certificate.json").read_text())["Cert"]
     start(place)
@@ -52,5 +70,6 @@ def check(place, cli):
 
 if __name__ == "__main__":
     daemon, holdfast = map(os.path.abspath, sys.argv[1:3])
-    with claim(NAME), StoredSet(NAME, daemon, holdfast, None, 0) as stored_set:
-        check(stored_set, Cli(holdfast, stored_set.path / "home"))
+    for name, check in (("0.4.0-cluster", check_switch), ("0.5.0-cluster", check_successor)):
+        with claim(name), StoredSet(name, daemon, holdfast, None, 0) as stored_set:
+            check(stored_set, Cli(holdfast, stored_set.path / "home"))

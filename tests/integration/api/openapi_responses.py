@@ -11,6 +11,7 @@ import sys
 
 import _paths  # noqa: F401
 import yaml
+from ca_tools import fingerprint
 from cluster_harness import STEADY, Cluster
 from cluster_tools import expect, own_id
 from harness import Workplace, wait_for
@@ -151,6 +152,10 @@ def check_cluster(call, second):
     call("changeAddresses", body={"VirtAddr": "127.255.0.201"})
     call("changeCertificateNames", body={"Add": ["cluster.example"]})
     call("setCAState", body={"State": "issuing"})
+    call("prepareSuccessorCA", body={"Limits": []})
+    call("dropSuccessorCA")
+    successor = call("prepareSuccessorCA", body={})["Successor"]
+    call("switchCA", body={"Fingerprint": fingerprint(successor)})
     call("drainMember", body={"Seconds": 0})
     call("takeBackupTurn", body={"Made": False})
     call("checkFailOverSafe", body={})
@@ -177,8 +182,12 @@ def main():
         check_data(call)
         for name, (method, path, operation) in checker.operations.items():
             if method == "GET" and "{" not in path and "200" in operation["responses"] and operation["tags"] != ["internal"]:
-                call(name)
+                if "/ok-to-" not in path:  # two members never permit that
+                    call(name)
         check_cluster(call, second)
+        wait_for(lambda: second.client().request("GET", "/health/ok-to-stop")[0] == 200, 30, "the removed node to know it")
+        for name in ("probeStop", "probeDestruction"):
+            checker.call(second.client(), name)
     unused = set(DOCUMENT["components"]["schemas"]) - checker.used - NOT_PROVOKED
     checker.defects |= {f"no call of this test uses the schema {name}: add one" for name in unused}
     expect(not checker.defects, "docs/openapi.yaml differs from the server:\n" + "\n".join(sorted(checker.defects)))
