@@ -36,10 +36,12 @@ backup_subject read_backup_subject(const std::string& folder) {
   backup_subject out{.ids = subject_ids(record, last.state.get()), .first_ms = first.next_time_ms};
   if (!last.state)
     return out;
-  if (const auto global = msg::read_cluster_facts(*last.state).global)
+  if (const auto global = msg::read_cluster_facts(*last.state).global) {
     out.ha_id = global->ha_id;
-  else
+    out.virt_addr = global->virt_addr;
+  } else {
     out.lone_node = record.source;
+  }
   return out;
 }
 
@@ -53,8 +55,11 @@ bool may_archive(const backup_subject& earlier, const backup_successor& source, 
     if (is_ancestor || earlier.first_ms > source.origin->point_ms)
       return true;
   }
-  // A cluster that forms again by itself has the same name.
-  return !timer && (earlier.ha_id.empty() || earlier.ha_id != source.ha_id);
+  // A cluster that forms again by itself has the same address, and the same name if that is set.
+  const auto same = [](const std::string& one, const std::string& other) {
+    return !one.empty() && one == other;
+  };
+  return !timer && !same(earlier.ha_id, source.ha_id) && !same(earlier.virt_addr, source.virt_addr);
 }
 
 msg::restore_origin make_restore_origin(const backup_record& record, const msg::object_view& state,

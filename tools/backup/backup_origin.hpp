@@ -16,6 +16,7 @@ struct backup_subject {
   std::vector<std::string> ids{}; ///< of its log and its nodes
   std::string lone_node{};        ///< its ConsensusID, if it was standalone
   std::string ha_id{};
+  std::string virt_addr{};
   std::uint64_t first_ms = 0; ///< log time of its earliest state
 };
 
@@ -23,6 +24,7 @@ struct backup_subject {
 struct backup_successor {
   std::string node{}; ///< ConsensusID
   std::string ha_id{};
+  std::string virt_addr{};
   std::optional<msg::restore_origin> origin{};
 };
 

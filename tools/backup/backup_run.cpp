@@ -374,7 +374,8 @@ void require_successor(const backup_wish& wish, std::size_t turn, const source_p
   const auto node = wish.connect(turn)->get("system/consensus/state", {{"lifecycle", "true"}});
   if (text(node, "LifeCycle") == "fresh")
     throw source_not_due{"the server has no data yet, so the backup of another cluster stays in " + wish.folder};
-  const backup_successor source{text(node, "ConsensusID"), position.ha_id.value_or(""), position.origin};
+  const backup_successor source{text(node, "ConsensusID"), position.ha_id.value_or(""),
+                                text(node, "VirtAddr"), position.origin};
   if (!may_archive(read_backup_subject(wish.folder), source, wish.timer))
     throw foreign_backup{fmt::format(
         "{} {}, which this one was not restored from. Nothing was changed. If the servers have lost their data, "
