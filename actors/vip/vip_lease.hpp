@@ -83,7 +83,12 @@ public:
   [[nodiscard]] mono_ns off_at() const {
     return off_at_ == 0 && told_ == word::release ? released_by_ : off_at_;
   }
-  [[nodiscard]] bool holding() const { return on_ && managed_ && guard_ == guard::ready; }
+  /// The guard has added the address, and has not confirmed its removal.
+  [[nodiscard]] bool taken() const { return on_ && managed_ && guard_ == guard::ready; }
+  /// Not after a script has failed to remove it: that may have undone any part of the add.
+  [[nodiscard]] bool holding() const {
+    return taken() && (!by_script_ || remove_failure_.empty() || told_ == word::hold);
+  }
   [[nodiscard]] bool told_to_hold() const { return told_ == word::hold; }
   /// "add" or "remove" until the guard has confirmed that change; otherwise empty.
   [[nodiscard]] std::string_view pending_change() const {

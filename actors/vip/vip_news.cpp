@@ -85,7 +85,7 @@ void vip_impl::on_note(const to_daemon::note& note) {
     }
     break;
   case guard_note::released:
-    if (rules_.holding()) {
+    if (rules_.taken()) {
       ++counts_.released;
       say(info, "vip_released", vip_change::released);
     }

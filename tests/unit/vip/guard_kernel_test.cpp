@@ -33,7 +33,7 @@ TEST_CASE(
   guard.notes.clear();
   guard.refuse(RTM_DELADDR);
   guard.tell(to_guard::release{});
-  until([&] { return guard.heard(guard_note::failed); }, 1000 * ms, "the failure to be told");
+  until([&] { return guard.heard(guard_note::remove_failed); }, 1000 * ms, "the failure to be told");
   CHECK(standing());
   CHECK_FALSE(guard.heard(guard_note::released));
   guard.refuse(0);

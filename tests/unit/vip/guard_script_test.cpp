@@ -152,7 +152,7 @@ TEST_CASE("VIP-10 an heir whose script cannot remove says so, is not ready, answ
   std::ofstream{script.file("refuse")} << "";
   ::kill(guard.worker.pid, SIGKILL);
   guard.next_worker();
-  until([&] { return guard.heard(guard_note::failed); }, 3000 * ms, "the failure to be told");
+  until([&] { return guard.heard(guard_note::remove_failed); }, 3000 * ms, "the failure to be told");
   CHECK_FALSE(guard.is_ready());
   fs::remove(script.file("refuse"));
   until([&] { return guard.is_ready(); }, 3000 * ms, "the heir");
@@ -223,4 +223,41 @@ TEST_CASE("VIP-04 an earlier address whose removal was cut short goes with the h
   until([&] { return guard.is_ready(); }, 3000 * ms, "the heir");
   CHECK_FALSE(standing());
   shell("ip addr flush dev v0 to 10.99.0.9");
+}
+
+TEST_CASE("an add that fails after it has put the address on is repeated, also if `ip addr add` would refuse that") {
+  const operator_script script{"ip addr add $3 dev $2 && [ ! -e refuse ]", "ip addr del $3 dev $2"};
+  script.write("refuse", "");
+  guarded guard;
+  guard.tell(script.configure());
+  guard.tell(long_hold());
+  const auto failures = [&] {
+    guard.listen();
+    return std::ranges::count(guard.notes, guard_note::failed);
+  };
+  until([&] { return failures() == 2; }, 3000 * ms, "two failures");
+  CHECK_FALSE(guard.heard(guard_note::held));
+  fs::remove(script.file("refuse"));
+  until([&] { return guard.heard(guard_note::held); }, 4000 * ms, "the third attempt");
+  never([&] { return script.calls(std::string{"add "} + vip_text) != 3; }, 500 * ms, "another attempt");
+}
+
+TEST_CASE("a remove that fails although the address is gone is repeated") {
+  std::string add = put_on;
+  SUBCASE("the script deletes it first") {}
+  SUBCASE("the script only ever changes a route") {
+    add = "true";
+  }
+  const operator_script script{add, take_off + "; [ ! -e refuse ]"};
+  guarded guard;
+  guard.tell(script.configure());
+  guard.tell(long_hold());
+  until([&] { return guard.heard(guard_note::held); }, 3000 * ms, "the address to be held");
+  script.write("refuse", "");
+  guard.tell(to_guard::release{});
+  never([&] { return guard.heard(guard_note::released); }, 1500 * ms, "a failure counted as a release");
+  CHECK(guard.heard(guard_note::remove_failed));
+  fs::remove(script.file("refuse"));
+  until([&] { return guard.heard(guard_note::released) && guard.heard(guard_note::remove_recovered); }, 4000 * ms,
+        "the third attempt");
 }

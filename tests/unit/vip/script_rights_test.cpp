@@ -111,7 +111,7 @@ TEST_CASE(
   std::filesystem::permissions(script.file("run"), std::filesystem::perms{0777});
   guard.notes.clear();
   guard.tell(to_guard::release{});
-  until([&] { return guard.heard(guard_note::failed); }, 3000 * ms, "the refusal to be told");
+  until([&] { return guard.heard(guard_note::remove_failed); }, 3000 * ms, "the refusal to be told");
   CHECK_FALSE(standing());
   CHECK_FALSE(guard.heard(guard_note::released)); // what else the script does for a release is still owed
   CHECK(script.calls(std::string{"remove "} + vip_text) == 1);
@@ -182,11 +182,11 @@ TEST_CASE(
     guard.tell(long_hold()); // while `remove` still runs, which has nothing to remove
     until(standing, 3000 * ms, "the address to be put on");
     never([] { return !standing(); }, 1500 * ms, "the address was off again");
-    CHECK_FALSE(guard.heard(guard_note::failed));
+    CHECK_FALSE((guard.heard(guard_note::failed) || guard.heard(guard_note::remove_failed)));
     // Asked to add what is there: `ip addr add` fails.
     shell("ip link set v0 down && ip link set v0 up");
     until([&] { return guard.heard(guard_note::restored); }, 3000 * ms, "the link to be back");
-    CHECK_FALSE(guard.heard(guard_note::failed));
+    CHECK_FALSE((guard.heard(guard_note::failed) || guard.heard(guard_note::remove_failed)));
     guard.tell(to_guard::release{});
     until([&] { return guard.heard(guard_note::released); }, 3000 * ms, "the release");
     CHECK_FALSE(standing());
@@ -197,5 +197,5 @@ TEST_CASE("a script whose programs are missing has failed, also where there was 
   const operator_script script{"no-such-program", "no-such-program"};
   guarded guard;
   guard.tell(script.configure());
-  until([&] { return guard.heard(guard_note::failed); }, 3000 * ms, "the failure to be told");
+  until([&] { return guard.heard(guard_note::remove_failed); }, 3000 * ms, "the failure to be told");
 }

@@ -342,14 +342,43 @@ TEST_CASE("VIP-15 a lost link counts after its hold-down and until it has settle
   CHECK(rules.trouble(3'600 * ms).empty());
 }
 
-TEST_CASE("VIP-10 a refused address or a failed script is trouble, with its text, for a while") {
+TEST_CASE("VIP-10 a failed add is trouble until one succeeds, and for ever longer after each hold that it ends") {
   auto rules = ready();
+  mono_ns now = 100 * ms;
+  const auto fail = [&] {
+    (void)rules.lease(now, lease(true, now / ms + 500));
+    (void)noted(rules, now, guard_note::failed, "exit code 3");
+    CHECK_FALSE(rules.holding());
+    CHECK(rules.trouble(now + 3'600'000 * ms) == "exit code 3");
+  };
+  for (const mono_ns seconds : {10, 20, 40, 80, 160, 320, 320}) {
+    fail();
+    (void)rules.lease(now, lease(false, 0));
+    (void)noted(rules, now, guard_note::failed, "exit code 3"); // it crossed the release
+    now += seconds * 1000 * ms;
+    CHECK_FALSE(rules.fit(now - 1));
+    CHECK((rules.fit(now) && rules.last_add_failed()));
+  }
+  fail();
+  (void)noted(rules, now, guard_note::held);
+  CHECK((rules.holding() && rules.fit(now) && !rules.last_add_failed()));
+  (void)noted(rules, now, guard_note::adding);
+  CHECK_FALSE(rules.holding());
+}
+
+TEST_CASE("VIP-10 a failed remove is trouble until it succeeds, but does not keep an elected member from serving") {
+  auto rules = ready();
+  (void)rules.configured(1, guarded("/etc/vip"));
   (void)rules.lease(100 * ms, lease(true, 500));
-  (void)noted(rules, 110 * ms, guard_note::failed, "exit code 3");
-  CHECK(rules.trouble(120 * ms) == "exit code 3");
-  CHECK(rules.trouble(10'111 * ms).empty());
-  (void)noted(rules, 130 * ms, guard_note::held);
-  CHECK(rules.trouble(140 * ms).empty());
+  (void)noted(rules, 105 * ms, guard_note::held);
+  (void)rules.release_asked(110 * ms, false);
+  (void)noted(rules, 120 * ms, guard_note::remove_failed, "exit code 3");
+  CHECK_FALSE(rules.holding());
+  CHECK(names(rules.lease(5'000 * ms, lease(true, 5'500))).empty());
+  CHECK(rules.trouble(60'000 * ms) == "exit code 3");
+  CHECK(names(rules.lease(60'000 * ms, lease(true, 60'500))) == "hold@60450");
+  CHECK(names(noted(rules, 60'010 * ms, guard_note::remove_recovered)).empty());
+  CHECK(rules.fit(60'010 * ms));
 }
 
 TEST_CASE("the address is probed once when a campaign begins") {

@@ -191,11 +191,16 @@ TEST_CASE("a refused add is told and tried again; nothing is announced before it
   CHECK(run(rules, 210 * ms) == "200=add tell:held announce");
   CHECK_FALSE(rules.stands());
   CHECK(names(rules.add_failed(201 * ms, true)) == "tell:failed");
-  CHECK(run(rules, 1'200 * ms).empty());
-  CHECK(run(rules, 1'201 * ms).find("1201=add tell:held announce") != std::string::npos);
+  CHECK(run(rules, 2'200 * ms).empty()); // the second failure in a row
+  CHECK(run(rules, 2'201 * ms).find("2201=add tell:held announce") != std::string::npos);
   rules.added();
   CHECK(rules.stands());
   CHECK(names(rules.address_deleted(5'000 * ms)) == "add tell:restored announce");
+}
+
+TEST_CASE("the wait after a failure doubles up to a limit") {
+  for (const auto& [failures, seconds] : {std::pair{1, 1}, {2, 2}, {3, 4}, {4, 8}, {1'000'000, 8}})
+    CHECK(retry_delay(failures) == seconds * 1000 * ms);
 }
 
 TEST_CASE("a script's address is announced from when it is on, however long that took") {
