@@ -128,7 +128,8 @@ private:
                      });
       io_.poll_one(); // starts it, so that it can be cancelled
     });
-    next_address_ += dialer_.reached() + 1; // if the handshake fails, the next attempt begins with another address
+    next_address_ +=
+        dialer_.reached() + 1; // if the handshake fails, the next attempt begins with another address
     detect_dead_peer(link->next_layer().native_handle());
     if (!server_name.empty())
       SSL_set_tlsext_host_name(link->native_handle(), server_name.c_str());
