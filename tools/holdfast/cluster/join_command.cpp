@@ -139,14 +139,28 @@ document request_join(context& c, msg::join_cluster& call) {
   return request_join(c, call);
 }
 
-/// Returns the node's final report.
-document attempt_join(context& c, msg::join_cluster& call, join_monitor& monitor) {
+/// Empty unless the node says that it is a member.
+std::string present_member_id(context& c) {
+  request what;
+  what.path = "system/consensus/state";
+  what.parameters = {{"lifecycle", "true"}};
+  const auto answer = c.server().call_any(std::move(what));
+  if (http_status::is_error(answer.status))
+    return {};
+  const auto state = parse_json(answer.body, "the response");
+  return text(state, "LifeCycle") == "member" ? text(state, "ConsensusID") : "";
+}
+
+/// Returns the node's final report. Sets `member_before` as present_member_id() does.
+document attempt_join(context& c, msg::join_cluster& call, join_monitor& monitor,
+                      std::string& member_before) {
   c.config.person.tell("checking ports, clock, version, disk space and path MTU");
   document report;
   try {
     std::ignore = c.server().endpoint(); // logs in
     if (!monitor.fingerprint().empty())  // for later commands, also if this one is interrupted
       c.server().believe(monitor.fingerprint());
+    member_before = present_member_id(c);
     report = request_join(c, call);
   } catch (const failure& error) { // the join may outlive its request, so the node has the last word
     report = monitor.ask();
@@ -162,19 +176,35 @@ document attempt_join(context& c, msg::join_cluster& call, join_monitor& monitor
   return monitor.await(std::move(report));
 }
 
+/// RS_ENDPOINT may lead to another host than the user thinks, such as the holder of the virtual IP.
+void report_no_change(context& c, const msg::join_cluster& call, const value& report) {
+  const auto name = printable(text(report, "Name"));
+  c.config.person.tell(name + " is already a member; nothing was changed");
+  c.config.person.tell("that is the host at " + c.config.endpoints.at(0) +
+                       ". To join another, name it with --endpoint, or run this on it without RS_ENDPOINT");
+  if (flag(report, "Observer") && !call.node.observer)
+    c.warnings()(name +
+                 " remains an observer, which never becomes active. To change that, run holdfast ha leave on "
+                 "it, then join again without --observer");
+}
+
 void join_by_token(context& c, msg::join_cluster call) {
   if (c.config.endpoints.size() > 1)
     throw failure{"several endpoints are set: name the node that joins with --endpoint"};
   join_monitor monitor(c, call);
   auto report = monitor.await(monitor.ask()); // of an earlier attempt
+  auto member_before = text(report, "ConsensusID");
   // The first request starts nothing if the node has yet to undo an earlier join, or to learn of its removal.
   for (int attempt = 0; attempt < 2 && text(report, "Stage") != "member"; ++attempt) {
-    report = attempt_join(c, call, monitor);
+    member_before.clear();
+    report = attempt_join(c, call, monitor, member_before);
     c.server().expect_new_members();
   }
   if (text(report, "Stage") != "member")
     throw failure{"the cluster did not admit this node, which has its old data again: check the cluster, "
                   "then repeat the command"};
+  if (member_before == text(report, "ConsensusID"))
+    report_no_change(c, call, report);
   c.print(report);
 }
 
