@@ -87,6 +87,49 @@ def test_maps_and_nulls(place, holdfast):
     equal([stored["Description"], stored["Params"], stored["Meta"]], ["", {"aa": 1}, {"x": "y"}])
 
 
+def test_exit_code_for_drift(place, holdfast):
+    operator = Operator(place, holdfast)
+    operator.run("apply - --dry-run", profile())
+    operator.run("apply - --dry-run --exit-code", profile(), code=3)
+    operator.run("apply - --exit-code", profile(), code=3)
+    operator.run("apply - --dry-run --exit-code", profile())
+    operator.run("apply - --dry-run --exit-code", THREE + "\n---\n{Kind: profiles, Name: p4, Profiles: 1}", code=1)
+
+
+def test_whole_objects(place, holdfast):
+    operator = Operator(place, holdfast)
+    site = SITE.replace(", RunnerWait: false", "").replace(", Pickers: [], ActiveLeaseTime: 0", "")
+    operator.run("apply - --whole", site)
+    before = operator.log_state()
+    contains(operator.run("apply - --whole --exit-code", site), "14 unchanged")  # the server's defaults are no drift
+    operator.expect_no_write(before)
+    for kind in ("machines", "users", "subnets", "stages", "bootenvs", "profiles", "tasks", "params", "pools"):
+        if operator.api.call("GET", kind):
+            operator.run(f"apply - --whole --exit-code --kind {kind}", operator.run(f"{kind} list"))
+
+    machine = operator.api.call("GET", "machines/Name:web1")
+    operator.run("apply -", "[{Kind: profiles, Name: web, Meta: {a: b}, Params: {cc: 1}}, {Kind: subnets, Name: lab, Proxy: false, "
+                            "ActiveLeaseTime: 999, Params: {cc: 1}}]")
+    less = site.replace(", Roles: [viewer]", "").replace("Workflow: install\n", "").replace("Params: {ipmi/pin: 012345}\n", "")
+    operator.run("apply - --dry-run --exit-code", less)
+    said = operator.run("apply - --whole --exit-code", less, code=3)
+    for line in ("users/bob updated: Roles", "profiles/web updated: Meta.a, Params.cc", "lab updated: ActiveLeaseTime, Params.cc", "4 updated"):
+        contains(said, line)
+    equal(operator.api.call("GET", "users/bob")["Roles"], [])
+    equal(operator.api.call("GET", "machines/Name:web1"), machine | {"Params": {}})
+    operator.run("apply - --whole --exit-code", less)
+
+
+def test_whole_keeps_a_field_that_may_be_a_mistake(place, holdfast):
+    operator = Operator(place, holdfast)
+    operator.run("apply -", profile(Description="d", Params={"aa": 1}))
+    before = operator.log_state()
+    for field in ("Description", "params"):
+        contains(operator.run("apply - --whole", f"Kind: profiles\nName: p1\n{field}:\n", code=1), f"{field} has no value")
+    operator.run("apply - --whole --null keep --exit-code", profile(Description=None, Params=None))
+    operator.expect_no_write(before)
+
+
 def test_files_and_directories(place, holdfast):
     operator = Operator(place, holdfast)
     write_file(place.path / "site/a.YML", "\ufeffKind: profiles\r\nName: p1\r\n---\r\n".encode("utf-16-le"))

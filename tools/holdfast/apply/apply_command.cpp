@@ -21,7 +21,11 @@ struct apply_options {
   bool dry_run = false;
   bool diff = false;
   bool prune_params = false;
+  bool whole = false;
+  bool exit_code = false;
 };
+
+constexpr int exit_changed = 3;
 
 constexpr std::array apply_result_names{"created", "updated", "unchanged", "partial",
                                         "failed",  "unknown", "skipped"};
@@ -128,6 +132,8 @@ void report_run(context& c, const std::vector<apply_item>& items, const apply_op
                     : changed ? "The earlier changes stay. Repeat the command to continue"
                               : "Nothing was changed"));
   }
+  if (options.exit_code && changed && c.exit_code == 0)
+    c.exit_code = exit_changed;
   if (!prints_document(c)) {
     *c.out << fmt::format("{}{}\n", fmt::join(totals, ", "),
                           options.dry_run      ? " (dry run; nothing was changed)"
@@ -161,7 +167,7 @@ void apply_files(context& c, apply_options options) {
   apply_run run(c.server(), options.prune_params);
   std::string no_preview;
   try {
-    for (auto& declared : read_manifests(options.files, options.kind, c.config, c.warnings()))
+    for (auto& declared : read_manifests(options.files, options.kind, options.whole, c.config, c.warnings()))
       items.push_back({std::move(declared)});
     no_preview = run.check(items);
   } catch (const std::runtime_error& error) {
@@ -196,6 +202,11 @@ void add_apply_command(CLI::App& app, context& c) {
   command->add_flag("--diff", options->diff, "show old and new values, except secret ones");
   command->add_flag("--prune-params", options->prune_params,
                     "remove params that an object's Params do not list");
+  command->add_flag(
+      "--whole", options->whole,
+      "each object in the files is complete: reset the fields, params and Meta keys that it leaves out");
+  command->add_flag("--exit-code", options->exit_code,
+                    "exit 3 if anything is changed, or would be with --dry-run");
   command->callback([options, &c] { apply_files(c, *options); });
 }
 

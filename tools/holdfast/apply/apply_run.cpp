@@ -121,6 +121,14 @@ bool is_unset_text(std::string_view json) {
   return json == R"("")" || json == "0" || json == "[]" || json == "{}";
 }
 
+field_changes declared_changes(const value& stored, const declared_object& declared, bool prune_params) {
+  if (declared.omitted.IsNull() || stored.IsNull())
+    return changes_between(stored, declared.fields, prune_params ? pruned_maps::params : pruned_maps::none);
+  auto changes = changes_between(stored, declared.fields, pruned_maps::all);
+  std::ranges::move(changes_between(stored, declared.omitted, pruned_maps::all), std::back_inserter(changes));
+  return changes;
+}
+
 bool lost_to_other_writer(const reply& response) {
   return response.status == http_status::precondition_failed ||
          (response.status == http_status::conflict &&
@@ -150,7 +158,7 @@ apply_run::param_definition& apply_run::definition(const std::string& param) {
 void apply_run::prepare(declared_object& declared) {
   if (declared.kind->prefix == "params") {
     auto& known = definition(declared.name).object;
-    known = with_changes(known, changes_between(known, declared.fields, false));
+    known = with_changes(known, declared_changes(known, declared, false));
   }
   auto* params = json::member(declared.fields, "Params");
   if (params == nullptr || !params->IsObject())
@@ -218,7 +226,7 @@ stored_object apply_run::fetch(const declared_object& declared) {
 
 field_changes apply_run::changes_of(const declared_object& declared, const value& stored,
                                     std::vector<std::string>* kept) {
-  auto changes = changes_between(stored, declared.fields, prune_params_);
+  auto changes = declared_changes(stored, declared, prune_params_);
   if (declared.kind->prefix == "machines" && !stored.IsNull() && !server_.config().force) {
     auto fields = keep_machine_progress(changes, stored, declared.fields);
     if (kept != nullptr)
@@ -415,6 +423,7 @@ void apply_run::write(apply_item& item) {
   try {
     auto sent = item.planned;
     auto result = creates ? create(item) : update(item.declared, std::move(item.seen), sent);
+    item.declared.omitted.SetNull(); // what these fields hold now are the server's defaults
     if (!creates)
       item.effects = effective_changes(sent, result);
     if (creates ? result.IsNull() : item.effects.empty()) {

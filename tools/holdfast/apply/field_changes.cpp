@@ -42,12 +42,13 @@ bool is_sealed_value(const value& v) {
          v.HasMember("Payload");
 }
 
-field_changes changes_between(const value& stored, const value& wanted, bool prune) {
+field_changes changes_between(const value& stored, const value& wanted, pruned_maps prune) {
   field_changes out;
   for (const auto& [name, after] : wanted.GetObject()) {
     const auto field = string_of(name);
     if (field == "Params" || field == "Meta")
-      compare_keys(out, field, json::member(stored, field), after, prune && field == "Params");
+      compare_keys(out, field, json::member(stored, field), after,
+                   prune == pruned_maps::all || (prune == pruned_maps::params && field == "Params"));
     else
       note_difference(out, {field, {}, {}, {}}, json::member(stored, field), &after);
   }

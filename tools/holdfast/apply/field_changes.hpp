@@ -22,8 +22,11 @@ using field_changes = std::vector<field_change>;
 
 [[nodiscard]] bool is_sealed_value(const value& v);
 
-/// Params and Meta are compared key by key, and other fields as a whole. `prune`: the params of `wanted` are the only ones.
-[[nodiscard]] field_changes changes_between(const value& stored, const value& wanted, bool prune);
+/// The maps that lose the keys that are not wanted.
+enum class pruned_maps : std::uint8_t { none, params, all };
+
+/// Params and Meta are compared key by key, and other fields as a whole.
+[[nodiscard]] field_changes changes_between(const value& stored, const value& wanted, pruned_maps prune);
 
 /// Takes out the changes that would undo the progress of a machine, which could install it again. Returns their fields.
 std::vector<std::string> keep_machine_progress(field_changes& changes, const value& stored,

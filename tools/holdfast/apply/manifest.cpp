@@ -1,6 +1,7 @@
 #include "tools/holdfast/apply/manifest.hpp"
 
 #include "objects/object_shape.hpp"
+#include "objects/text/subnet_options.hpp"
 #include "tools/holdfast/input/object_input.hpp"
 #include "util/values.hpp"
 
@@ -40,6 +41,12 @@ constexpr std::string_view server_owned_fields[] = {
     "Validated",   "Available",        "Errors",          "ReadOnly",        "Endpoint",      "Bundle",
     "Partial",     "Secret",           "PluginErrors",    "PoolStatus",      "PoolAllocated", "CurrentJob",
     "CurrentTask", "RetryTaskAttempt", "TaskErrorStacks", "WorkflowComplete"};
+
+/// The server assigns these fields of a machine if they are empty.
+constexpr const char* assigned_machine_fields[] = {"Uuid", "Address", "Arch", "Stage", "BootEnv", "Pool"};
+/// Pools, jobs and discovery set these. A reset could install the machine again, or keep it from being recognized.
+constexpr std::string_view running_machine_fields[] = {"Workflow", "Tasks",    "Context",
+                                                       "OS",       "Runnable", "Fingerprint"};
 
 /// Accepts `profiles`, `Profile` and `VersionSet`.
 const declared_kind& kind_named(const std::string& word, const std::string& place) {
@@ -81,21 +88,57 @@ std::vector<std::string> manifest_files(const std::string& argument) {
   return out;
 }
 
-/// Checks the types as the server does, and fills in what nested records leave out.
-void normalize_fields(declared_object& object) {
-  auto& memory = object.fields.GetAllocator();
+/// `fields` with every other field of the kind, as the server stores it. Checks the types as the server does.
+value full_form(const declared_object& object, const value& fields, document::AllocatorType& memory) {
   api::kind description;
   description.groups = api::meta_group;
   description.fields = fields_of(object.kind->prefix);
-  value full(object.fields, memory);
+  value full(fields, memory);
   if (const auto shaped = api::shape_object(description, full, memory); !shaped)
     throw failure{object.place + ": " + shaped.error()};
+  return full;
+}
+
+/// Fills in what nested records leave out.
+void normalize_fields(declared_object& object) {
+  auto full = full_form(object, object.fields, object.fields.GetAllocator());
   for (auto& [name, given] : object.fields.GetObject())
     if (auto* stored = json::member(full, json::text(name)); name != "Params" && name != "Meta")
       given = stored != nullptr ? std::move(*stored) : value();
 }
 
-declared_object declare_object(listed_object listed, const std::string& file, const settings& config) {
+document omitted_fields(const declared_object& object) {
+  const auto prefix = object.kind->prefix;
+  document out(rapidjson::kObjectType);
+  auto& memory = out.GetAllocator();
+  auto defaults = full_form(object, out, memory);
+  // The server fills in these two only when it creates an object.
+  if (prefix == "stages")
+    defaults["RunnerWait"] = true;
+  if (prefix == "subnets")
+    defaults["Options"] = api::default_subnet_options(json::text_at(object.fields, "Subnet"), memory);
+  const auto reset = [&](std::string_view name) {
+    const auto among = [name](const auto& names) { return std::ranges::count(names, name) > 0; };
+    if (json::member(object.fields, name) != nullptr || name == object.kind->key ||
+        among(server_owned_fields) ||
+        (prefix == "machines" && (among(assigned_machine_fields) || among(running_machine_fields))))
+      return;
+    auto* empty = json::member(defaults, name);
+    json::set_member(out, name, empty != nullptr ? std::move(*empty) : value(), memory);
+  };
+  reset("Meta");
+  for (const auto& field : fields_of(prefix))
+    reset(field.name);
+  return out;
+}
+
+declared_object declare_object(listed_object listed, const std::string& file, bool whole,
+                               const settings& config) {
+  // An unset variable in a generated file looks like this, and must not clear the field.
+  if (whole && !listed.valueless.empty())
+    throw failure{
+        fmt::format("{}: {} has no value. With --whole, give it one, or delete the line to reset the field",
+                    listed.place, listed.valueless.back())};
   declared_object out{&kind_named(listed.kind, listed.place),
                       "",
                       std::move(listed.place),
@@ -109,11 +152,13 @@ declared_object declare_object(listed_object listed, const std::string& file, co
   if (json::flag_at(out.fields, "Partial"))
     throw failure{out.place + ": the object is Partial. Export it without --slim and --params"};
   std::ranges::for_each(server_owned_fields, erase);
+  if (whole)
+    out.omitted = omitted_fields(out);
   if (config.nulls == null_meaning::keep)
     drop_null_fields(out.fields);
   normalize_fields(out);
   if (out.kind->prefix == "machines") {
-    for (const auto* assigned : {"Uuid", "Address", "Arch", "Stage", "BootEnv", "Pool"})
+    for (const auto* assigned : assigned_machine_fields)
       if (json::text_at(out.fields, assigned).empty())
         erase(assigned);
     if (auto* uuid = json::member(out.fields, "Uuid"))
@@ -171,8 +216,8 @@ std::string path_of_object(std::string_view prefix, const value& object) {
 }
 
 std::vector<declared_object> read_manifests(const std::vector<std::string>& arguments,
-                                            const std::string& default_kind, const settings& config,
-                                            const warning_sink& warn) {
+                                            const std::string& default_kind, bool whole,
+                                            const settings& config, const warning_sink& warn) {
   const auto* fallback = default_kind.empty() ? nullptr : &kind_named(default_kind, "--kind");
   const auto resolve = [fallback](const std::string& stated, const std::string& place) {
     return std::string(
@@ -190,7 +235,7 @@ std::vector<declared_object> read_manifests(const std::vector<std::string>& argu
       if (listed.empty())
         warn(input.source + " has no objects");
       for (auto& one : listed)
-        objects.push_back(declare_object(std::move(one), input.source, config));
+        objects.push_back(declare_object(std::move(one), input.source, whole, config));
     }
   }
   if (objects.empty())

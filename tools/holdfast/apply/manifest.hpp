@@ -22,6 +22,8 @@ struct declared_object {
   document written_params; ///< as in listed_object
   std::vector<value_doubt> doubts;
   std::string file;
+  /// If the file is the whole object: the fields that it leaves out, with their default values. Otherwise null.
+  document omitted{};
 
   [[nodiscard]] std::string label() const { return std::string(kind->prefix) + '/' + name; }
 };
@@ -30,8 +32,9 @@ struct declared_object {
 [[nodiscard]] std::string path_of_object(std::string_view prefix, const value& object);
 
 /// `arguments` are files, directories and `-`. `default_kind` may be empty. Each object comes after those that it can refer to.
+/// `whole`: each file states all of its objects.
 [[nodiscard]] std::vector<declared_object> read_manifests(const std::vector<std::string>& arguments,
-                                                          const std::string& default_kind,
+                                                          const std::string& default_kind, bool whole,
                                                           const settings& config, const warning_sink& warn);
 
 } // namespace holdfast::cli

@@ -213,6 +213,8 @@ listed_object take_listed_object(const input_text& input, const std::string& pla
       stated = string_of(field.value);
     else if (scalar == nullptr || !scalar->is_omitted())
       continue;
+    else
+      out.valueless.push_back(string_of(field.name));
     for (auto* reading : {static_cast<value*>(&out.object), &shape})
       reading->EraseMember(reading->MemberBegin() + at);
   }

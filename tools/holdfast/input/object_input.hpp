@@ -22,6 +22,7 @@ struct listed_object {
   document object;         ///< without Kind, and without fields that have no value
   document written_params; ///< of YAML: the text of each of its Params that is a scalar other than null
   std::vector<value_doubt> doubts;
+  std::vector<std::string> valueless{}; ///< the fields that are written without a value
 };
 
 /// Gets the field Kind, or "", and the place. Returns a prefix of the API, or throws failure.

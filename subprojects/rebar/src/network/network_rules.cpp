@@ -5,6 +5,7 @@
 #include "objects/object_shape.hpp"
 #include "objects/query/index_range.hpp"
 #include "objects/text/stored_json.hpp"
+#include "objects/text/subnet_options.hpp"
 #include "objects/validation.hpp"
 #include "rebar/default_rules.hpp"
 #include "rebar/network/address_owners.hpp"
@@ -213,21 +214,8 @@ std::vector<std::string> reservation_warnings(const json::value& reservation,
 
 void fill_new_subnet(json::value& subnet, json::allocator& memory, const fresh_values&,
                      const msg::object_view&) {
-  constexpr int netmask_code = 1, broadcast_code = 28; // RFC 2132
-  const auto network = parse_ipv4_network(json::text_at(subnet, "Subnet"));
-  auto& options = *json::member(subnet, "Options");
-  if (!network || !options.Empty())
-    return;
-  for (const auto& [code, address] : {std::pair(netmask_code, ~(network->first ^ network->last)),
-                                      std::pair(broadcast_code, network->last)}) {
-    json::value option(rapidjson::kObjectType);
-    option.AddMember("Code", code, memory);
-    json::set_text(option, "Value",
-                   fmt::format("{}.{}.{}.{}", address >> 24U, address >> 16U & 255U, address >> 8U & 255U,
-                               address & 255U),
-                   memory);
-    options.PushBack(option, memory);
-  }
+  if (auto& options = *json::member(subnet, "Options"); options.Empty())
+    options = default_subnet_options(json::text_at(subnet, "Subnet"), memory);
 }
 
 void refuse_used_subnet(const transaction_draft& draft, const kind& desc, std::string_view key,
