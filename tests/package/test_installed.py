@@ -204,17 +204,19 @@ def test_upgrade_rolls(site):
 
 
 @pytest.mark.after("test_from_apt_to_a_fail_over")
-def test_one_member_makes_the_backup(site):
+def test_every_member_makes_a_backup(site):
     for host in site.hosts:
         host.write("/etc/holdfast/backup.d/note", '#!/bin/sh\necho "$1" >>/var/cache/holdfast/noted\n', "755")
         host.run("systemctl enable --now holdfast-backup.timer")
+    site.holder().run("holdfast backup key /root/recovery.key")
     for _ in range(2):
         for host in site.hosts:
             host.run("systemctl start holdfast-backup.service || { journalctl -u holdfast-backup.service -n 12 -o cat; false; }")
     noted = [host.run("cat /var/cache/holdfast/noted 2>/dev/null", check=False).split() for host in site.hosts]
-    expect(sum(map(bool, noted)) == 1 and max(noted)[:2] == ["/var/backups/holdfast"] * 2, f"the hooks ran so: {noted}")
-    named = site.hosts[noted.index(max(noted))]
+    expect(all(one[:2] == ["/var/backups/holdfast"] * 2 for one in noted), f"the hooks ran so: {noted}")
+    named = site.hosts[0]  # it was the first to make one, so it has the turn of --if-named
     named.run("holdfast backup verify /var/backups/holdfast")
+    named.run("holdfast backup archive /var/backups/holdfast; ! find /var/backups/holdfast ! -user holdfast | grep .")
 
     def start_with(drop_in, saying=""):
         named.write("/run/systemd/system/holdfast-backup.service.d/test.conf", drop_in)

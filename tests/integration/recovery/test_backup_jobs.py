@@ -1,114 +1,18 @@
-"""A backup that is expected and does not happen is a finding, and the manual's recipes continue after a restore.
-
-The timer's command and the recipes are read from the packaged unit and from the manual.
-"""
+"""A backup that is expected and does not happen is a finding, and the manual's recipes continue after a restore."""
 import json
 import os
-import pathlib
-import re
-import shutil
 import subprocess
 
-from cluster_harness import STEADY, Cluster
-from cluster_tools import expect, quietly, url_of
+from backup_timer_tools import TOP, Host, found, restore, standalone, two_members
+from cluster_tools import expect, url_of
 from harness import USER, free_port, need_program, wait_for
-from local_access_tools import INIT, Root, basic, status_with
+from local_access_tools import basic, status_with
 from pair_tools import pair
 from recovery_tools import Operator, content, create_profiles, download, upload
 from timing import DEADLINE
 from trust_tools import Clock
 
-TOP = pathlib.Path(__file__).resolve().parents[3]
-UNIT = (TOP / "tools/package/debian/holdfastd.holdfast-backup.service").read_text()
-RECIPES = re.findall(r"^```sh\n(.*?)^```$", (TOP / "docs/operate/backup.md").read_text(), re.M | re.S)
 HOUR = 1 / 24
-
-
-class Host(Root):
-    """A host with the timer. Its backup, hooks and pins outlive its node's data."""
-
-    def __init__(self, place, holdfast, node):
-        super().__init__(place, holdfast, node)
-        self.folder, self.hooks = self.system / "backups", self.system / "etc/holdfast/backup.d"
-        self.link = self.system / "etc/systemd/system/timers.target.wants/holdfast-backup.timer"
-        self.token = self.system / "token"
-        self.hooks.mkdir(parents=True)
-        self.link.parent.mkdir(parents=True)
-        self.token.write_text("\n")
-        node.extra += ["--services-root", str(self.system)]
-
-    def enable_timer(self):
-        self.link.symlink_to("/lib/systemd/system/holdfast-backup.timer")
-        wait_for((self.node.root / "backup-timer/enabled").exists, DEADLINE, "the daemon to notice the timer")
-
-    def timer(self, without=(), **variables):
-        line = re.search(r"^ExecStart=\S+ (.*)", UNIT, re.M)[1].replace("/var/backups/holdfast", str(self.folder))
-        words = [word for word in line.replace("%d/token", str(self.token)).split() if word not in without]
-        return self.run(*words, "--hooks", self.hooks, PATH=os.environ["PATH"], **variables)
-
-    def backs_up(self, **options):
-        done = self.timer(**options)
-        expect(done.returncode == 0, f"the timer of {self.node.root.name}: {done.stdout}{done.stderr}")
-        return "everything up to" in done.stdout
-
-    def findings(self):
-        report = json.loads(self.run("ha", "doctor").stdout)["Findings"]
-        return {one["Rule"]: json.dumps(one) for one in report if "backup_" in json.dumps(one) or one["Rule"].startswith("backup-")}
-
-    def reports(self, rule=None, saying=""):
-        """Waits until that is the only finding about backups."""
-        def matches():
-            found = quietly(self.findings)
-            return found is not None and list(found) == ([rule] if rule else []) and saying in found.get(rule, "")
-        wait_for(matches, DEADLINE, f"the finding {rule} {saying}", step=0.3)
-
-    def recipe(self, containing, values):
-        (script,) = [block for block in RECIPES if containing in block]
-        values = {"/etc/holdfast": self.system / "etc/holdfast", "/var/cache/holdfast": self.system, **values}
-        script = re.sub("|".join(map(re.escape, values)), lambda found: str(values[found[0]]), script)
-        variables = {**self.variables, "PATH": f"{pathlib.Path(self.holdfast).parent}:{os.environ['PATH']}"}
-        return subprocess.Popen(["bash", "-ec", script], env=variables, cwd=self.place.path, text=True, stdin=subprocess.DEVNULL,
-                                stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-
-    def follow(self, containing, values):
-        with self.recipe(containing, values) as shell:
-            output = shell.communicate(timeout=DEADLINE)[0]
-        expect(shell.returncode == 0, f"the recipe with `{containing}`: {output}")
-        return output
-
-    def wipe(self):
-        self.node.kill()
-        shutil.rmtree(self.node.root)
-        self.node.authorization = basic("r0cketsk8ts")
-
-
-def standalone(place, holdfast, wrapper=()):
-    host = Host(place, holdfast, place.node("alone"))
-    host.node.start(wrapper=wrapper)
-    host.set_password("not the default")
-    create_profiles(host.node, "first", 1)
-    return host
-
-
-def found(hosts):
-    token = json.loads(hosts[0].ok("ha", "init", *INIT))["JoinCommand"].split()[-1]
-    for host in hosts[1:]:
-        host.ok("ha", "join", token)
-
-
-def two_members(place, holdfast):
-    hosts = [Host(place, holdfast, node) for node in Cluster(place, 2, extra=STEADY).nodes]
-    for host in hosts:
-        host.node.start()
-    hosts[0].set_password("not the default")
-    found(hosts)
-    return hosts
-
-
-def restore(host, folder, *words):
-    host.ok("restore", folder, "--base-root", host.node.root, *words)
-    host.node.start()
-    host.node.authorization = basic("not the default")
 
 
 def test_failed_runs(place, holdfast):
@@ -190,13 +94,13 @@ def test_timer_after_restore(place, holdfast):
     for host in hosts:
         host.follow("config create", {"apt-get install -y rclone": "",
                                       "storage s3 provider=Other": f"storage webdav url=http://{address} #",
-                                      "storage:BUCKET": "storage:", "root:holdfast": os.getuid()})
+                                      "storage:BUCKET": "storage:", "holdfast:": os.getuid()})
         host.enable_timer()
-    expect([host.backs_up(RS_BACKUP_MAX_AGE="2h") for host in hosts] == [False, True], "the passive member made no first backup")
+    expect([host.backs_up(RS_BACKUP_MAX_AGE="2h") for host in hosts] == [True, True], "a member made no first backup")
     expect(passive.backs_up() and json.loads(active.ok("backup", "jobs"))[0]["MaxAgeS"] > 7200, "the earlier limit still applies")
     upload(active.node, "files/kept", content(1))
     create_profiles(active.node, "recognizable", 1)
-    expect([host.backs_up(RS_BACKUP_MAX_AGE="1h") for host in hosts] == [False, True], "the passive member did not make the backup")
+    expect([host.backs_up(RS_BACKUP_MAX_AGE="1h") for host in hosts] == [True, True], "a member made no backup")
     expect([job["MaxAgeS"] for job in json.loads(active.ok("backup", "jobs"))] == [3600], "the passive member's report was lost")
     name = (passive.folder / "name").read_text().strip()
     copy = {path: path.read_bytes() for path in storage.rglob("*") if path.is_file()}
@@ -214,10 +118,10 @@ def test_timer_after_restore(place, holdfast):
     expect([job["Name"] for job in json.loads(active.ok("backup", "jobs"))] == ["timer"], "the timer is no longer expected")
     found(hosts)
     create_profiles(active.node, "later", 1)
-    expect([host.backs_up(RS_BACKUP_KEEP="1ms") for host in hosts] == [False, True], "the timer did not continue")
+    expect([host.backs_up(RS_BACKUP_KEEP="1ms") for host in hosts] == [True, True], "the timers did not continue")
     active.reports()
     expect(all(path.read_bytes() == data for path, data in copy.items()), "the earlier off-site copy changed")
-    expect(len(list(storage.iterdir())) == 2, "the new backup has no off-site copy")
+    expect(len(list(storage.iterdir())) == 4, "a new backup has no off-site copy")
     expect(name in passive.run("backup", "list", passive.folder).stderr, "list does not mention the earlier backup")
     operator = Operator(place, holdfast)
     for operator.folder, status in ((passive.folder / "previous" / name, 404), (passive.folder, 200)):
@@ -231,7 +135,10 @@ def test_pair_after_restore(place, holdfast):
     """The restored node has no epoch, so it refuses the old directory's stream before it says who it is."""
     active, standby = (Host(place, holdfast, node) for node in pair(place))
     create_profiles(active.node, "first", 1)
-    expect(active.backs_up() and not standby.backs_up(), "the active node did not make the backup")
+    done = standby.timer()
+    expect("everything up to" in done.stdout and "not told" not in done.stdout, f"the standby's timer: {done.stdout}{done.stderr}")
+    expect(json.loads(active.ok("backup", "jobs"))[0]["LastSuccess"], "the standby's backup was not recorded")
+    expect(active.backs_up(), "the active node made no backup")
     standby.ok("backup", "run", standby.folder, "--once", "--max-age", "1h", "--name", "from-standby")
     expect("from-standby" in active.ok("backup", "jobs"), "a report at the standby was lost")
     standby.wipe()
