@@ -25,6 +25,8 @@ foreach release : ['0.2.0', '0.3.0', '0.4.0', '0.5.0']
   test('mixed cluster, upgrade and pair with ' + release, pytest, args: [pytest_args, files('test_mixed_releases.py'), '-k', release],
     depends: pytest_programs, env: pytest_env, suite: ['integration', 'soak', 'upgrades'], timeout: 600, is_parallel: false)
 endforeach
+test('listed peers beside earlier releases', pytest, args: [pytest_args, files('test_mixed_peers.py')],
+  depends: pytest_programs, env: pytest_env, suite: ['integration', 'soak', 'upgrades'], timeout: 600, is_parallel: false)
 test('an upgrade from 0.4.0 with much data', pytest, args: [pytest_args, files('test_upgrade_space.py')],
   depends: pytest_programs, env: pytest_env, suite: ['integration', 'soak', 'upgrades'], timeout: 900, is_parallel: false)
 test('a rolling upgrade on an idle machine', pytest, args: [pytest_args, files('../integration/upgrades/test_rolling_upgrade.py')],

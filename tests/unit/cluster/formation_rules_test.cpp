@@ -1,5 +1,6 @@
 // The decisions of hosts that form a cluster from identical settings.
 #include "actors/cluster/formation/formation_rules.hpp"
+#include "actors/cluster/formation/peer_rules.hpp"
 #include "nodefiles/address_choice.hpp"
 
 #include <doctest/doctest.h>
@@ -98,6 +99,93 @@ TEST_CASE("a host joins neither of two clusters, nor one without an active membe
   CHECK(step_of(hosts, 0).what == action::wait);
   hosts[2] = status_of(2, peer_stage::empty);
   CHECK(step_of(hosts, 0).detail.find("ha recover") != std::string::npos);
+}
+
+TEST_CASE("a host joins only the cluster that its options name") {
+  const auto joins = [](std::string name, std::string address, std::string members_option = "10.0.0.9/24") {
+    std::vector hosts{status_of(0, peer_stage::empty), status_of(1, peer_stage::member)};
+    hosts[0].cluster_name = std::move(name);
+    hosts[0].option_address = std::move(address);
+    hosts[1].cluster_name = "production";
+    hosts[1].cluster_addresses = {"10.0.0.9/24", "10.1.0.9/24@eth1"};
+    hosts[1].option_address = std::move(members_option);
+    return step_of(hosts, 0).what == action::join;
+  };
+  CHECK(joins("", "10.0.0.9/24"));
+  CHECK(joins("production", "10.1.0.9/16"));
+  CHECK_FALSE(joins("staging", "10.0.0.9/24"));
+  CHECK_FALSE(joins("", "10.0.0.8/24"));
+  CHECK_FALSE(joins("production", "10.0.0.8/24"));
+  CHECK(joins("production", "10.0.0.8/24", "10.0.0.8/24"));
+  CHECK_FALSE(joins("", "10.0.0.8/24", "10.0.0.8/24"));
+}
+
+TEST_CASE("a name that leads to another member is no way in, and no obstacle beside one") {
+  std::vector hosts{status_of(0, peer_stage::empty), status_of(7, peer_stage::member),
+                    status_of(2, peer_stage::empty)};
+  CHECK(step_of(hosts, 0).what == action::wait);
+  CHECK(step_of(hosts, 0).detail.find("takes itself for h7:8092") != std::string::npos);
+  hosts[2] = status_of(2, peer_stage::member);
+  hosts[2].cluster_id = "own";
+  CHECK(step_of(hosts, 0).cluster_id == "own");
+  CHECK(other_name_of("h1:8092", {}).empty());
+  CHECK(other_name_of("h1:8092", {.address = "10.0.0.1:8093"}).empty());
+  CHECK(other_name_of("h1:8092", {.address = "h2:8093"}) == "h2");
+  CHECK(other_name_of("10.0.0.1:8092", {.peer = "h1:8092", .address = "h1:8093"}).empty());
+  CHECK(other_name_of("10.0.0.1:8092", {.peer = "10.0.0.2:8092"}) == "10.0.0.2:8092");
+}
+
+TEST_CASE("one host can forbid an empty cluster, but not one with data") {
+  std::vector hosts{status_of(0, peer_stage::empty), status_of(1, peer_stage::empty)};
+  hosts[1].may_found_empty = false;
+  CHECK(step_of(hosts, 0).what == action::wait);
+  hosts[1].stage = peer_stage::has_data;
+  CHECK(step_of(hosts, 1).what == action::found);
+}
+
+TEST_CASE("a member judges each listed peer") {
+  using kind = peer_problem::kind;
+  using enum peer_standing;
+  const auto judged = [](msg::result<msg::peer_status> response, peer_standing standing) {
+    return judge_peer(status_of(0, peer_stage::member), {"h1:8092", std::move(response)}, standing).what;
+  };
+  CHECK(judged(msg::failure("refused"), unlinked) == kind::none);
+  CHECK(judged(msg::failure("refused"), no_member) == kind::not_member);
+  CHECK(judged(msg::failure(std::string(other_secret_text)), linked) == kind::settings_differ);
+  CHECK(judged(status_of(1, peer_stage::empty), unlinked) == kind::not_member);
+  CHECK(judged(status_of(1, peer_stage::starting), unlinked) == kind::none);
+  CHECK(judged(status_of(1, peer_stage::joining), no_member) == kind::not_member);
+  CHECK(judged(status_of(2, peer_stage::member), no_member) == kind::not_member);
+  auto other = status_of(1, peer_stage::member);
+  CHECK(judged(other, linked) == kind::none);
+  other.settings = "other";
+  CHECK(judged(other, linked) == kind::settings_differ);
+  other.cluster_id = "other";
+  CHECK(judged(other, unlinked) == kind::second_cluster);
+}
+
+TEST_CASE("a recovered cluster is remembered until its host leaves it") {
+  const auto own = status_of(0, peer_stage::member);
+  auto other = status_of(1, peer_stage::member);
+  other.cluster_id = "next";
+  CHECK(successor_at(own, {other.peer, other}, "").empty());
+  CHECK(successor_at(own, {other.peer, other}, "next") == "next");
+  other.recovered_from = own.cluster_id;
+  CHECK(successor_at(own, {other.peer, other}, "") == "next");
+  CHECK(successor_at(own, {other.peer, msg::failure("refused")}, "next") == "next");
+  CHECK(successor_at(own, {other.peer, status_of(1, peer_stage::starting)}, "next") == "next");
+  CHECK(successor_at(own, {other.peer, status_of(1, peer_stage::empty)}, "next").empty());
+}
+
+TEST_CASE("an entry names a member by its name or IP address, and by its API port") {
+  msg::cluster_facts records;
+  auto& member = records.members["id"];
+  member.consensus_addr = "[fd00::1]:8093";
+  member.api_url = "https://h1:8092";
+  CHECK(find_listed_member({{"h1", 8092}, {}}, records) == &member);
+  CHECK(find_listed_member({{"alias", 8092}, {"fd00::1"}}, records) == &member);
+  CHECK(find_listed_member({{"h1", 9092}, {"fd00::1"}}, records) == nullptr);
+  CHECK(find_listed_member({{"h2", 8092}, {"fd00::2"}}, records) == nullptr);
 }
 
 TEST_CASE("two polls differ if a peer restarted between them") {
