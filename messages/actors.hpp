@@ -4,6 +4,7 @@
 
 #include "messages/read.hpp"
 #include "store/member_summary.hpp"
+#include "store/replica.hpp"
 #include "store/object_view.hpp"
 #include "store/service_status.hpp"
 #include "store/transaction.hpp"
@@ -52,7 +53,6 @@ struct member_progress {
   std::int64_t stalled_ms =
       0;                   ///< for how long it has been behind without progress; 0: not long enough to count
   bool reconnects = false; ///< it has been in contact since it stalled, so it is not simply down
-  bool lacks_space = false; ///< it is too small for the data, or has room only for deletions
 };
 
 /// One member for status calls (contract §8.1, NodeInfo).
@@ -92,6 +92,7 @@ struct consensus_status {
   std::vector<member_progress> progress; ///< on the leader alone
   std::vector<member_row> rows;          ///< filled by the node's cluster
   std::uint64_t backup_bytes = 0;        ///< that backups of this node take; by the same
+  bool catching_up = false;              ///< see cluster_snapshot; by the same
   member_digest own;
   std::vector<heard_digest> digests; ///< of the others, none older than two seconds
   bool role_moves_often = false;     ///< the rules have moved the active role so often that it stays now
@@ -100,7 +101,8 @@ struct consensus_status {
   std::map<std::string, std::uint64_t> active_changes; ///< that this daemon saw, by cause
   // Known to the leader only.
   std::optional<std::size_t>
-      failure_tolerance;                  ///< members that can fail, whichever they are, before writes stop
+      failure_tolerance;                  ///< see store/redundancy.hpp
+  std::vector<replica> replicas{};        ///< all members, without names
   std::string write_refusal;              ///< why writes fail now; empty: they work
   std::vector<std::string> successors;    ///< raft ids of those that could take over at once, the best first
   std::vector<service_status> services{}; ///< of this host

@@ -141,6 +141,15 @@ struct is_fail_over_safe {
   std::chrono::milliseconds wait{};
 };
 
+struct check_stop {
+  static constexpr std::string_view name = "okToStop";
+  static constexpr std::string_view verb = "stop";
+  using reply = stop_verdict;
+  std::string member{}; ///< ConsensusID
+  bool destroy = false; ///< its data would be lost too
+  static void fields(auto& self, auto&& map) { map("Member", self.member, "Destroy", self.destroy); }
+};
+
 struct restart_node {
   static constexpr std::string_view name = "restart";
   bool force = false; ///< even if writes stop meanwhile
@@ -253,7 +262,7 @@ using member_request =
     std::variant<unknown_request, request_restart, report_trust_event, put_member_record, check_address,
                  check_reach, get_copy_state, get_state_digest, get_membership, make_ticket, remove_member,
                  finish_upgrade, hand_over_role, is_fail_over_safe, change_address, take_backup_turn,
-                 manage_join_tokens, redeem_join_token, manage_priorities>;
+                 manage_join_tokens, redeem_join_token, manage_priorities, check_stop>;
 
 struct member_call {
   static constexpr std::string_view name = "member";
@@ -266,7 +275,7 @@ using cluster_call =
                  admit_node, set_certificate, remove_member, finish_upgrade, hand_over_role, take_role,
                  is_fail_over_safe, restart_node, change_address, leave_cluster, dissolve_cluster,
                  take_backup_turn, member_call, init_cluster, join_cluster, get_join_progress,
-                 manage_join_tokens, redeem_join_token, renumber_node, manage_priorities, query_peer>;
+                 manage_join_tokens, redeem_join_token, renumber_node, manage_priorities, query_peer, check_stop>;
 
 template <class... Calls>
 [[nodiscard]] std::string_view name_of(const std::variant<Calls...>& call) {

@@ -15,6 +15,7 @@ struct cluster_snapshot {
   member_trust_status trust;
   member_health health; ///< only the fields that `cluster` knows
   bool removed = false;
+  bool catching_up = false; ///< it is a new member, or is to become one, and still lacks its vote or files
   std::uint64_t backup_bytes = 0;
   std::uint64_t format = 0;
   std::uint64_t elections = 0;    ///< terms in which this process has known a leader

@@ -163,6 +163,7 @@ struct files_fitness {
   std::vector<raft::node_id> roomy; ///< those of them that have room for more
   std::string root_trouble{};       ///< why the file root cannot be used; empty: it can
   bool root_stalled = false;        ///< a call to it waits, but not long enough to count as a failure
+  std::vector<raft::node_id> without_room{}; ///< other members that have reported no room for files
   bool operator==(const files_fitness&) const = default;
 };
 

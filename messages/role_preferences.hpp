@@ -1,4 +1,5 @@
-// Which members the operator prefers for the active role. The cluster actor sends them to consensus.
+// Which members the operator prefers for the active role, and which cannot be counted on for files.
+// The cluster actor sends them to consensus.
 #pragma once
 
 #include "messages/consensus.hpp"
@@ -13,6 +14,7 @@ inline constexpr std::uint64_t max_priority = 255;
 struct role_preferences {
   std::map<raft::node_id, std::uint64_t> priorities; ///< higher is preferred
   bool failback = false;
+  std::vector<raft::node_id> without_files{}; ///< they lack a file that has had time to spread
   bool operator==(const role_preferences&) const = default;
 
   [[nodiscard]] std::uint64_t priority_of(raft::node_id member) const {

@@ -18,7 +18,6 @@ constexpr std::uint64_t transfer_limit_ms = 2000;
 constexpr auto transfer_wait = 15s;
 /// The same for a member that passes the question on.
 constexpr auto transfer_relay_wait = 20s;
-constexpr auto safe_margin = 400ms;
 
 /// Added to each wait while syncs stall, because an election and an activation take several of them.
 std::chrono::seconds slow_disk_allowance(const msg::consensus_status& status) {
@@ -121,29 +120,6 @@ awaitable<msg::cluster_answer> hand_over::transfer(msg::hand_over_role call) {
 
 awaitable<msg::cluster_answer> hand_over::take_role(std::string user) {
   return transfer({.to = known_.state->consensus_id, .user = std::move(user)});
-}
-
-awaitable<msg::cluster_answer> hand_over::fail_over_safe(std::chrono::milliseconds wait) {
-  const auto deadline = runtime::clock::now() + wait;
-  bool safe = false;
-  auto raw = co_await node_.status();
-  if (!raw.holds_activation() && !raw.active_id.empty()) {
-    // STA-10: an active that does not answer is no reason to keep anybody waiting.
-    const msg::is_fail_over_safe call{wait};
-    const auto told = co_await others_.relay(call, wait + safe_margin);
-    co_return told.ok() ? told : msg::cluster_answer::of(false);
-  }
-  std::uint64_t named = 0;
-  if (!raw.active_id.empty())
-    named = co_await held_.last_name();
-  while (!raw.active_id.empty() && !known_.closed) {
-    safe = held_.fail_over_safe(raw, named);
-    if (safe || runtime::clock::now() >= deadline)
-      break;
-    co_await runtime::sleep_for(20ms);
-    raw = co_await node_.status();
-  }
-  co_return msg::cluster_answer::of(safe);
 }
 
 } // namespace holdfast::cluster

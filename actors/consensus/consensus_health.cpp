@@ -96,7 +96,7 @@ void consensus_impl::examine() {
   }
   own_figures_ = std::move(verdict.figures);
   own_.cannot_serve = verdict.cannot_serve;
-  own_.signs = verdict.signs;
+  own_.signs = static_cast<std::uint16_t>(verdict.signs | (vip_.last_add_failed ? 1U << sign_of_failed_add : 0U));
   own_.faults = msg::parts_of(verdict.faults);
   own_.unstable = verdict.unstable;
   faults_ = std::move(verdict.faults);
@@ -366,7 +366,6 @@ std::uint64_t consensus_impl::unheard_members() const {
 
 void consensus_impl::tell_redundancy(msg::consensus_status& into) const {
   auto followers = candidates();
-  std::vector<replica> replicas;
   std::size_t storing = 0;
   const bool stores_here = core_->status().disk_wait <= stall_limit(&own_, config_.limits);
   for (const auto& member : core_->members().members) {
@@ -376,14 +375,18 @@ void consensus_impl::tell_redundancy(msg::consensus_status& into) const {
       return one.peer.id == member.id && !one.stalled && !one.peer.recovering &&
              one.silent < config_.limits.election_timeout_max;
     };
+    const auto responds = [&](const successor_candidate& one) {
+      return one.peer.id == member.id && one.silent < config_.limits.election_timeout_min;
+    };
     const bool replicates = self ? stores_here : std::ranges::any_of(followers, follows);
     // A member that takes no entries looks current while nothing is written.
     const bool is_stopped = !self && digest.low_space && digest.faults.has(msg::part::log_disk);
     storing += member.voter && replicates && !is_stopped ? 1 : 0;
-    const auto duties = digest.duties();
-    const bool serves = duties.has(msg::duty::serve_requests) && duties.has(msg::duty::hold_address);
-    replicas.push_back({member.voter && replicates && duties.has(msg::duty::store_writes),
-                        !member.observer && serves, digest.unheard});
+    auto& one = into.replicas.emplace_back(to_replica(member, digest));
+    one.stores = member.voter && replicates && digest.duties().has(msg::duty::store_writes);
+    one.responds = self || (peers_.contains(member.id) && std::ranges::any_of(followers, responds));
+    one.has_files = one.has_files && std::ranges::count(config_.memory->preferences.without_files, member.id) == 0;
+    one.takes_files = one.takes_files && (self ? !files_.full : std::ranges::count(files_.without_room, member.id) == 0);
   }
   // The routes that `cluster` published before its fault stay right while this member is active.
   const auto obstacles =
@@ -396,7 +399,7 @@ void consensus_impl::tell_redundancy(msg::consensus_status& into) const {
     into.write_refusal = own_figures_;
   else if (storing * 2 <= into.voters)
     into.write_refusal = "no majority replicates the log";
-  into.failure_tolerance = into.write_refusal.empty() ? failure_tolerance(replicas, into.voters) : 0;
+  into.failure_tolerance = into.write_refusal.empty() ? failure_tolerance(into.replicas, into.voters) : 0;
 
   std::ranges::sort(followers, {}, preference_order);
   for (const auto& one : followers) {

@@ -63,8 +63,6 @@ msg::consensus_status consensus_impl::status() const {
                                .behind = lag_of(peer),
                                .silent_ms = silent.count(),
                                .snapshot = peer.state == raft::progress_state::snapshot});
-    const auto faulty = digest_of(peer.id).value_or(msg::member_digest{}).faulty_parts();
-    status.progress.back().lacks_space = faulty.has(msg::part::capacity) || faulty.has(msg::part::log_space);
     if (!is_stalled(peer.id))
       continue;
     const auto stalled = progress_.stalled_for(peer.id, now());

@@ -1,7 +1,6 @@
 #include "actors/consensus/redundancy.hpp"
 
 #include <algorithm>
-#include <functional>
 
 namespace holdfast::consensus {
 
@@ -29,24 +28,20 @@ raft::duration stall_limit(const msg::member_digest* digest, const raft::limits&
   return slow ? std::max(usual, bounds.disk_hang_limit / 2) : usual;
 }
 
-std::size_t failure_tolerance(const std::vector<replica>& replicas, std::size_t voters) {
-  const auto hears = [&replicas](std::size_t one, std::size_t other) {
-    return (replicas[one].unheard >> other & 1U) == 0;
-  };
-  std::vector<std::size_t> reach; // of each eligible member, itself included
-  for (std::size_t one = 0; one < replicas.size(); ++one) {
-    if (!replicas[one].stores || !replicas[one].eligible)
-      continue;
-    auto& count = reach.emplace_back();
-    for (std::size_t other = 0; other < replicas.size(); ++other)
-      count += replicas[other].stores && hears(one, other) && hears(other, one) ? 1 : 0;
-  }
-  std::ranges::sort(reach, std::greater{});
-  // At worst, n failures take the n best connected members, and the next best loses n of its peers.
-  std::size_t failures = 1;
-  while (failures < reach.size() && reach[failures] > voters / 2 + failures)
-    ++failures;
-  return failures - 1;
+replica to_replica(const raft::member& member, const msg::member_digest& digest) {
+  const auto faulty = digest.faulty_parts();
+  const auto duties = digest.duties();
+  const bool holds_address = duties.has(msg::duty::hold_address);
+  const bool uses_files = !faulty.has(msg::part::transfer) && !faulty.has(msg::part::file_root);
+  return {.eligible = !member.observer && holds_address && duties.has(msg::duty::serve_requests),
+          .unheard = digest.unheard,
+          .has_files = uses_files,
+          .takes_files = uses_files,
+          .votes = member.voter,
+          .observer = member.observer,
+          .holds_address = holds_address,
+          .lacks_space = faulty.has(msg::part::capacity) || faulty.has(msg::part::log_space),
+          .id = to_string(member.id)};
 }
 
 } // namespace holdfast::consensus

@@ -1,8 +1,9 @@
-// Which members really replicate, and how many failures the cluster survives with them. Pure.
+// Which members really replicate. Pure.
 #pragma once
 
 #include "raft/core.hpp"
 #include "store/member_digest.hpp"
+#include "store/redundancy.hpp"
 
 #include <map>
 #include <vector>
@@ -30,14 +31,10 @@ private:
 /// disk, gets time for several of them. `digest`: null if none is fresh.
 [[nodiscard]] raft::duration stall_limit(const msg::member_digest* digest, const raft::limits& bounds);
 
-struct replica {
-  bool stores = false;       ///< it votes, is heard, makes progress and has disk space
-  bool eligible = false;     ///< it could become active
-  std::uint64_t unheard = 0; ///< bit N: it does not hear replica N
-};
+using msg::failure_tolerance;
+using msg::replica;
 
-/// A lower bound on the failures after which an eligible member still reaches a majority of `voters`. It is exact when all
-/// links work. At most 64 replicas.
-[[nodiscard]] std::size_t failure_tolerance(const std::vector<replica>& replicas, std::size_t voters);
+/// What follows from the member's configuration and digest alone.
+[[nodiscard]] replica to_replica(const raft::member& member, const msg::member_digest& digest);
 
 } // namespace holdfast::consensus

@@ -14,18 +14,19 @@ using namespace std::chrono_literals;
 awaitable<msg::cluster_answer> member_commands::remove(msg::remove_member call) {
   // Fixed by the first view, so that a node that returns meanwhile under the same ConsensusID stays.
   std::optional<removal_target> target;
+  const auto named = co_await held_.last_name();
   const auto plan = [&](const cluster_view& now) {
     if (const auto* found = find_member_to_remove(now.records, call.who); found != nullptr && !target)
-      target = removal_target{
-          *found, "", std::chrono::ceil<std::chrono::milliseconds>(config_.limits.election_timeout_min)};
+      target = removal_target{*found};
     if (!target)
       return plan_standby_removal(now, call);
-    const auto is_voter = [&target](const msg::member_info& one) {
-      return one.votes && to_string(one.id) == target->record.raft_id;
-    };
-    if (now.is_active() && std::ranges::any_of(now.members.members, is_voter)) {
+    const auto& id = target->record.raft_id;
+    if (now.is_active() && std::ranges::count(now.status.replicas, id, &msg::replica::id) > 0) {
       held_.watch(now.store.get(), now.status);
-      target->files_at_risk = held_.vote_defect(now.status);
+      const auto floor = held_.vote_floor_index();
+      target->obstacles = msg::obstacles_to_remove(held_.replicas(now.status, std::max(named, floor.value_or(0))), id);
+      if (!floor && target->obstacles.empty())
+        target->obstacles.push_back({.text = "The voting members or the active one changed less than a second ago"});
     }
     return plan_member_removal(now, call, *target);
   };

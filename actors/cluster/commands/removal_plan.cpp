@@ -21,25 +21,21 @@ msg::cluster_answer refuse_active_removal() {
                                     "member first (ha transfer)");
 }
 
-/// Empty if the remaining voters that respond now are a majority.
-std::string describe_quorum_loss(const cluster_view& now, const removal_target& target) {
-  std::size_t voters = 0;
-  std::size_t reachable = 0;
-  for (const auto& member : now.members.members) {
-    const auto id = to_string(member.id);
-    if (!member.votes || id == target.record.raft_id)
-      continue;
-    const auto row = std::ranges::find(now.status.progress, id, &msg::member_progress::id);
-    const bool silent = row != now.status.progress.end() && row->silent_ms >= target.silence.count();
-    ++voters;
-    reachable += id == now.status.node_id || (now.linked.contains(id) && !silent) ? 1U : 0U;
-  }
-  if (reachable > voters / 2)
-    return {};
-  return "The " + std::to_string(voters) + " remaining voting members need a quorum of " +
-         std::to_string(voters / 2 + 1) + ", and " + std::to_string(reachable) +
-         " of them are reachable: the cluster would stop. Bring the others back, or remove the lost members "
-         "first (?force=true only if they never come back)";
+bool has_obstacle(const removal_target& target, msg::obstacle::kind what) {
+  return std::ranges::count(target.obstacles, what, &msg::obstacle::what) > 0;
+}
+
+/// Reports of files and of faults take a moment to arrive, so only a missing quorum is refused at once.
+command_step refuse_removal(const removal_target& target) {
+  std::string text = (target.record.name.empty() ? target.record.consensus_id : target.record.name) + " was not removed. ";
+  for (const auto& one : target.obstacles)
+    text += one.text + ". ";
+  if (has_obstacle(target, msg::obstacle::kind::quorum))
+    return refused(outcome::conflict, text + "Bring the others back, or remove the lost members first "
+                                             "(?force=true only if they never come back)");
+  return step::wait{refused(outcome::conflict, text + "Wait until that has changed (holdfast status, holdfast files "
+                                                      "status), or accept it with --force (?force=true in the API)"),
+                    3s};
 }
 
 } // namespace
@@ -96,7 +92,7 @@ command_step plan_member_removal(const cluster_view& now, const msg::remove_memb
   const bool is_member = member != now.members.members.end();
   if (!is_member && now.store && now.records.by_raft_id(record.raft_id) == nullptr) {
     auto warning = msg::size_warning(now.members.members.size());
-    if (call.force && !target.files_at_risk.empty())
+    if (call.force && has_obstacle(target, msg::obstacle::kind::files))
       warning += std::string(warning.empty() ? "" : "; ") +
                  "files stored only on the removed member are lost: holdfast files status lists them";
     return msg::cluster_answer::of(msg::removed_member{record.consensus_id, record.consensus_addr, warning});
@@ -110,15 +106,8 @@ command_step plan_member_removal(const cluster_view& now, const msg::remove_memb
   if (now.members_are_changing())
     return step::wait{
         refused(outcome::conflict, "The membership is changing right now: try again in a moment"), 8s};
-  if (auto loss = describe_quorum_loss(now, target); !call.force && !loss.empty())
-    return refused(outcome::conflict, std::move(loss));
-  if (!call.force && member->votes &&
-      !target.files_at_risk.empty()) // members report their files twice a second
-    return step::wait{
-        refused(outcome::conflict, "Files could be lost with this member: " + target.files_at_risk +
-                                       ". Wait until they are copied (holdfast files status), or repeat with "
-                                       "?force=true and lose the files stored only there"),
-        3s};
+  if (!call.force && !target.obstacles.empty())
+    return refuse_removal(target);
   raft::membership_change change;
   change.kind = raft::change_kind::remove;
   change.id = id;

@@ -5,6 +5,7 @@
 
 #include "actors/cluster/commands/cluster_view.hpp"
 #include "messages/cluster_calls.hpp"
+#include "store/redundancy.hpp"
 
 namespace holdfast::cluster {
 
@@ -20,8 +21,7 @@ namespace holdfast::cluster {
 
 struct removal_target {
   msg::member_record record;
-  std::string files_at_risk{};         ///< why files could be lost with its vote
-  std::chrono::milliseconds silence{}; ///< after which a member counts as unreachable
+  std::vector<msg::obstacle> obstacles{}; ///< as of the last view in which it was a member
 };
 [[nodiscard]] command_step plan_member_removal(const cluster_view& now, const msg::remove_member& call,
                                                const removal_target& target);

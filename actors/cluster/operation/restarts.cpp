@@ -8,19 +8,11 @@
 #include "util/log_line.hpp"
 #include "util/wall_clock.hpp"
 
+#include <fmt/ranges.h>
+
 namespace holdfast::cluster {
 
 using boost::asio::awaitable;
-
-namespace {
-
-/// Then it is back, as 0.1.0, which leaves its record as it is when that names its own version.
-bool speaks_first_protocol(const known_facts& known, const std::string& raft_id) {
-  const auto link = known.protocols.find(raft_id);
-  return link != known.protocols.end() && link->second == 1;
-}
-
-} // namespace
 
 awaitable<msg::cluster_answer> restarts::restart(msg::restart_node call) {
   const auto name = config_.name;
@@ -75,7 +67,7 @@ awaitable<msg::cluster_answer> restarts::ask_for_turn() {
     co_return refused(
         outcome::invalid,
         "No other member can take over from " + config_.name +
-            ", so writes stop or wait while it restarts. To accept that, repeat with ?force=true");
+            ", so writes stop or wait while it restarts. To accept that, repeat with --force (?force=true in the API)");
   if (raw.holds_activation())
     co_return co_await allow(raw.node_id, known_.starts);
   const msg::request_restart call{known_.starts};
@@ -89,25 +81,7 @@ awaitable<msg::cluster_answer> restarts::ask_for_turn() {
   co_return told;
 }
 
-/// Only an answer since `asked` counts: a process that ended a moment ago was heard lately, and has everything. The others have a
-/// second to store what is committed now, for under load there is always something on its way.
-awaitable<bool> restarts::others_suffice(std::string raft_id, std::chrono::steady_clock::time_point asked) {
-  const auto patience = std::chrono::seconds(1) + config_.limits.heartbeat_interval;
-  std::uint64_t index = 0;
-  for (;;) {
-    const auto since = std::chrono::duration_cast<std::chrono::milliseconds>(runtime::clock::now() - asked);
-    const auto raw = co_await node_.status();
-    index = index == 0 ? raw.commit_index : index;
-    if (known_.has_members() && majority_without(raft_id, known_.members(), raw, index, since.count()))
-      co_return true;
-    if (since > patience || known_.closed)
-      co_return false;
-    co_await runtime::sleep_for(std::chrono::milliseconds(20));
-  }
-}
-
 awaitable<msg::cluster_answer> restarts::allow(std::string raft_id, std::uint64_t starts) {
-  const auto asked = runtime::clock::now();
   const auto view = co_await node_.view(msg::consistency::linear);
   const auto facts = view ? msg::read_cluster_facts(*view) : msg::cluster_facts{};
   const auto* asker = facts.by_raft_id(raft_id);
@@ -118,15 +92,15 @@ awaitable<msg::cluster_answer> restarts::allow(std::string raft_id, std::uint64_
   const auto name = name_of_member(asker->consensus_id, known_, config_);
   const auto last = read_restart_record(*view);
   if (last.member != asker->consensus_id && still_restarts(last, facts, now_ms) &&
-      !speaks_first_protocol(known_, facts.members.at(last.member).raft_id))
+      !known_.speaks_first_protocol(facts.members.at(last.member).raft_id))
     co_return refused(outcome::conflict, name_of_member(last.member, known_, config_) + " is restarting: " +
                                              name + " can restart once that member is back");
-  const bool spared = co_await others_suffice(raft_id, asked);
-  if (!spared)
+  const auto reasons = co_await stops_.reasons_against(raft_id, false);
+  if (!reasons.empty())
     co_return refused(outcome::conflict,
-                      "Writes would stop without " + name +
-                          ": too few other members are reachable and up to date, and have space. Repair them first "
-                          "(ha doctor), or repeat with ?force=true to accept the outage");
+                      fmt::format("{} was not restarted. {}. Repair that first (holdfast status), or accept the outage "
+                                  "with --force (?force=true in the API)",
+                                  name, fmt::join(reasons, ". ")));
   const restart_record next{asker->consensus_id, starts, asker->version, now_ms};
   msg::transaction tx;
   tx.preconditions.push_back(unchanged_since(*view, msg::cluster_prefix, restart_key));

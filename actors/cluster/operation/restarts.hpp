@@ -3,13 +3,13 @@
 // Requirements: VER-05, B-13.
 #pragma once
 
-#include "actors/cluster/cluster_part.hpp"
+#include "actors/cluster/operation/stop_checks.hpp"
 
 namespace holdfast::cluster {
 
 class restarts : cluster_part {
 public:
-  explicit restarts(const cluster_tools& with) : cluster_part(with) {}
+  restarts(const cluster_tools& with, stop_checks& stops) : cluster_part(with), stops_(stops) {}
 
   /// Answers 202 before the node ends.
   answer_t restart(msg::restart_node call);
@@ -20,8 +20,8 @@ private:
   /// Why the installed program must not be started; empty: it may.
   boost::asio::awaitable<std::string> program_defect();
   answer_t ask_for_turn();
-  boost::asio::awaitable<bool> others_suffice(std::string raft_id,
-                                              std::chrono::steady_clock::time_point asked);
+
+  stop_checks& stops_;
 };
 
 } // namespace holdfast::cluster

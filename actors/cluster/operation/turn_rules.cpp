@@ -42,23 +42,6 @@ bool still_restarts(const restart_record& last, const msg::cluster_facts& cluste
          found->second.version == last.version && ms_apart(now_ms, last.at_ms) < longest_restart_ms;
 }
 
-bool majority_without(const std::string& leaving, const msg::members_info& members,
-                      const msg::consensus_status& leader, std::uint64_t index, std::int64_t silence_ms) {
-  std::size_t voters = 0;
-  std::size_t left = 0;
-  for (const auto& member : members.members) {
-    const auto id = to_string(member.id);
-    const auto keeps_up = [&](const msg::member_progress& row) {
-      return row.id == id && row.silent_ms < silence_ms && row.match >= index && !row.snapshot && !row.lacks_space;
-    };
-    voters += member.votes ? 1 : 0;
-    if (member.votes && id != leaving &&
-        (id == leader.node_id || std::ranges::any_of(leader.progress, keeps_up)))
-      ++left;
-  }
-  return !members.joint && left > voters / 2;
-}
-
 bool gets_backup_turn(const msg::backup_record& last, const backup_ground& ground, std::uint64_t now_ms) {
   if (last.member == ground.asker)
     return true;

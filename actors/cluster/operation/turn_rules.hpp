@@ -37,12 +37,6 @@ struct restart_record {
 [[nodiscard]] bool still_restarts(const restart_record& last, const msg::cluster_facts& cluster,
                                   std::uint64_t now_ms);
 
-/// Whether writes go on without `leaving` (a raft id): a majority of all voters is left that answered within `silence_ms` and has
-/// the log up to `index`. `leader` is the status of the leader, with raft ids.
-[[nodiscard]] bool majority_without(const std::string& leaving, const msg::members_info& members,
-                                    const msg::consensus_status& leader, std::uint64_t index,
-                                    std::int64_t silence_ms);
-
 /// How the member that asks for the backups' turn, and the one that has it, stand.
 struct backup_ground {
   std::string asker; ///< ConsensusID

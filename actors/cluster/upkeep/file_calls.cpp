@@ -1,5 +1,6 @@
 #include "actors/cluster/upkeep/file_calls.hpp"
 
+#include "actors/cluster/own_record.hpp"
 #include "actors/runtime/clock.hpp"
 #include "net/peer/peer_hello.hpp"
 #include "util/ip_text.hpp"
@@ -11,6 +12,7 @@ namespace holdfast::cluster {
 namespace {
 
 constexpr auto handled_limit = std::chrono::milliseconds(400);
+constexpr auto time_to_spread = std::chrono::seconds(2);
 constexpr auto view_limit = std::chrono::milliseconds(400);
 
 std::uint64_t last_name_in(const msg::object_view& view) {
@@ -76,6 +78,10 @@ boost::asio::awaitable<std::uint64_t> file_calls::handled(std::uint64_t applied)
 void file_calls::watch(const msg::object_view* view, const msg::consensus_status& seen) {
   if (view != nullptr)
     named_ = last_name_in(*view);
+  if (const auto now = runtime::clock::now(); now - spreading_since_ >= time_to_spread) {
+    spread_ = std::exchange(spreading_, named_);
+    spreading_since_ = now;
+  }
   if (!known_.has_members() || !seen.holds_activation()) {
     floor_ = {}; // another one may acknowledge files meanwhile
     return;
@@ -89,8 +95,11 @@ void file_calls::watch(const msg::object_view* view, const msg::consensus_status
 }
 
 /// Where no content was ever named none can be lost, and nothing is waited for.
-std::string file_calls::vote_defect(const msg::consensus_status& seen) const {
-  return named_ == 0 ? std::string() : vote_change_defect(holdings(seen), floor_.index());
+std::string file_calls::vote_defect() const {
+  std::vector<member_holding> members;
+  for (const auto& member : known_.members().members)
+    members.push_back({to_string(member.id), member.votes, handled_by(to_string(member.id))});
+  return named_ == 0 ? std::string() : vote_change_defect(members, floor_.index());
 }
 
 boost::asio::awaitable<std::uint64_t> file_calls::last_name() {
@@ -101,44 +110,28 @@ boost::asio::awaitable<std::uint64_t> file_calls::last_name() {
   co_return named_;
 }
 
-/// A member tells what it holds twice a second. When nothing was named since, it holds all that its log has.
-bool file_calls::fail_over_safe(const msg::consensus_status& seen, std::uint64_t named) const {
-  // A member that looks connected but stores nothing, or soon will not, must not be what the successor's majority depends on.
-  const auto is_unreliable = [](const msg::member_progress& one) { return one.reconnects || one.lacks_space; };
-  if (seen.failure_tolerance == 0 && std::ranges::any_of(seen.progress, is_unreliable))
-    return false;
-  auto others = holdings(seen);
-  std::erase_if(others, [&seen](const member_holding& member) { return member.raft_id == seen.node_id; });
-  for (auto& member : others) {
-    if (member.handled >= named)
-      member.handled = std::max(member.handled, member.match);
-  }
-  return is_fail_over_safe(others, seen.last_index);
+/// A member tells what it holds twice a second.
+std::uint64_t file_calls::handled_by(const std::string& raft_id) const {
+  if (raft_id == known_.own_raft_id())
+    return known_.own_handled;
+  const auto said = known_.handled.find(raft_id);
+  return said != known_.handled.end() ? said->second : 0;
 }
 
-std::vector<member_holding> file_calls::holdings(const msg::consensus_status& seen) const {
-  std::vector<member_holding> out;
+std::vector<msg::replica> file_calls::replicas(const msg::consensus_status& seen, std::uint64_t named) const {
+  auto out = seen.replicas;
+  for (auto& one : out) {
+    one.name = name_of_member(known_.to_consensus_id(one.id), known_, config_);
+    one.has_files = named == 0 || (one.has_files && handled_by(one.id) >= named);
+  }
+  return out;
+}
+
+std::vector<raft::node_id> file_calls::without_files() const {
+  std::vector<raft::node_id> out;
   for (const auto& member : known_.members().members) {
-    member_holding row;
-    row.raft_id = to_string(member.id);
-    row.votes = member.votes;
-    const auto* record = known_.records().by_raft_id(row.raft_id);
-    row.observer = record == nullptr || record->observer; // unless it is known to be an ordinary one
-    if (row.raft_id == seen.node_id) {
-      row.match = seen.last_index;
-      row.handled = known_.own_handled;
-    } else {
-      const auto said = known_.handled.find(row.raft_id);
-      row.handled = said != known_.handled.end() ? said->second : 0;
-      row.silent = std::chrono::hours(1);
-    }
-    for (const auto& progress : seen.progress) {
-      if (progress.id == row.raft_id) {
-        row.match = progress.match;
-        row.silent = std::chrono::milliseconds(progress.silent_ms);
-      }
-    }
-    out.push_back(std::move(row));
+    if (handled_by(to_string(member.id)) < std::min(spread_, named_)) // a join replaces the log
+      out.push_back(member.id);
   }
   return out;
 }

@@ -23,20 +23,27 @@ public:
   /// On the active, at every look and before a change of votes: notes what vote_floor asks for. `view` may be null.
   void watch(const msg::object_view* view, const msg::consensus_status& seen);
   /// Why the votes may not change now, for people; empty: they may.
-  [[nodiscard]] std::string vote_defect(const msg::consensus_status& seen) const;
+  [[nodiscard]] std::string vote_defect() const;
   /// Index of the last entry that touched a name of content, as applied here; 0: there was none.
   boost::asio::awaitable<std::uint64_t> last_name();
-  /// STA-09, on the active. `named`: what last_name() gave when somebody asked. What is named later is held by a majority
-  /// before anybody hears of it.
-  [[nodiscard]] bool fail_over_safe(const msg::consensus_status& seen, std::uint64_t named) const;
+  /// See vote_floor::index(); 0 if no content was ever named.
+  [[nodiscard]] std::optional<std::uint64_t> vote_floor_index() const { return named_ == 0 ? 0 : floor_.index(); }
+  /// On the leader: the members with their names. Only those that hold everything up to `named` have the files. For
+  /// last_name(), what is named later is held by a majority before anybody hears of it.
+  [[nodiscard]] std::vector<msg::replica> replicas(const msg::consensus_status& seen, std::uint64_t named) const;
+  /// See role_preferences::without_files.
+  [[nodiscard]] std::vector<raft::node_id> without_files() const;
 
 private:
-  [[nodiscard]] std::vector<member_holding> holdings(const msg::consensus_status& seen) const;
+  [[nodiscard]] std::uint64_t handled_by(const std::string& raft_id) const;
 
   const member_links& links_;
   msg::files_setup_ptr told_;
   vote_floor floor_;
   std::uint64_t named_ = 0; ///< as last_name(), at the last look
+  std::uint64_t spreading_ = 0; ///< `named_` at `spreading_since_`
+  std::chrono::steady_clock::time_point spreading_since_;
+  std::uint64_t spread_ = 0; ///< the value before that, which is old enough for every member to have reported on it
 };
 
 } // namespace holdfast::cluster

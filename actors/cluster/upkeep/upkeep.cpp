@@ -58,7 +58,7 @@ void upkeep::tell_preferences() const {
   const auto& records = known_.records();
   if (!config_.preferences || !records.global)
     return;
-  msg::role_preferences out{{}, records.global->failback};
+  msg::role_preferences out{{}, records.global->failback, with_.held.without_files()};
   for (const auto& [id, priority] : records.global->priorities) {
     if (const auto member = records.members.find(id); member != records.members.end())
       out.priorities[raft::parse_node_id(member->second.raft_id).value_or(raft::node_id{})] = priority;
@@ -82,6 +82,7 @@ awaitable<bool> upkeep::look() {
     next_hand_look_ = runtime::clock::now() + between_hand_looks;
     co_await files_.put_passive_back();
   }
+  co_await catch_up_.load();
   const auto now = co_await publish();
   const auto& view = now.store;
   const auto& seen = now.status;
@@ -93,6 +94,7 @@ awaitable<bool> upkeep::look() {
   with_.begin_errands();
   const auto handled = co_await with_.held.handled(seen.applied_index);
   with_.held.watch(view.get(), seen);
+  co_await catch_up_.update(seen.raft_role);
   if (with_.links.are_up())
     co_await with_.links.exchange(handled);
   co_await with_.certificate.keep();
@@ -263,7 +265,7 @@ awaitable<bool> upkeep::settle_learner(const msg::member_info& learner, const ms
   }
   const bool unknown = known_.records().by_raft_id(id) == nullptr;
   const bool lost = now - note.heard > lost_learner || (unknown && now - note.first > unknown_learner);
-  auto waits = lost || unknown || !ready ? std::string() : with_.held.vote_defect(status);
+  auto waits = lost || unknown || !ready ? std::string() : with_.held.vote_defect();
   if (known_.unsteady.raft_id == id && now < known_.unsteady.until)
     waits = known_.unsteady.why;
   if (!waits.empty() && known_.vote_waits.empty())

@@ -6,6 +6,7 @@
 #include "actors/cluster/enrolment/join.hpp"
 #include "actors/cluster/operation/own_addresses.hpp"
 #include "actors/cluster/routing.hpp"
+#include "actors/cluster/upkeep/catch_up.hpp"
 #include "actors/cluster/upkeep/change_history.hpp"
 #include "actors/cluster/upkeep/cluster_certificate.hpp"
 #include "actors/cluster/upkeep/copies.hpp"
@@ -34,7 +35,7 @@ public:
     change_history& history;
     std::function<void()> begin_errands; ///< what takes longer than a look may, once the links are set up
   };
-  upkeep(const cluster_tools& with, parts others) : cluster_part(with), with_(std::move(others)) {}
+  upkeep(const cluster_tools& with, parts others) : cluster_part(with), with_(std::move(others)), catch_up_(with) {}
 
   struct published {
     msg::view_ptr store; ///< may be null
@@ -62,6 +63,7 @@ private:
   };
 
   parts with_;
+  catch_up catch_up_;
   std::map<std::string, learner_note> learners_; ///< by raft id
   std::string saved_seeds_;
   std::chrono::steady_clock::time_point next_hand_look_; ///< whether somebody edited ha-state.json

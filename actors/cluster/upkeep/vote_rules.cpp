@@ -8,7 +8,6 @@ namespace {
 
 /// An upload counts its holders just before its name is committed; by then those names are in the log.
 constexpr auto votes_settle = std::chrono::seconds(1);
-constexpr auto heard_lately = std::chrono::seconds(1);
 
 } // namespace
 
@@ -38,13 +37,6 @@ std::string vote_change_defect(const std::vector<member_holding>& members,
     return {};
   return std::to_string(whole) + " of " + std::to_string(voters) + " voting members hold all files, and " +
          std::to_string(needed) + " must, or some could be lost with the change";
-}
-
-bool is_fail_over_safe(const std::vector<member_holding>& others, std::uint64_t last_index) {
-  return std::any_of(others.begin(), others.end(), [last_index](const member_holding& member) {
-    return member.votes && !member.observer && member.silent < heard_lately && member.match >= last_index &&
-           member.handled >= last_index;
-  });
 }
 
 } // namespace holdfast::cluster

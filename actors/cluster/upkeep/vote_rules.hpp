@@ -17,10 +17,7 @@ namespace holdfast::cluster {
 struct member_holding {
   std::string raft_id;
   bool votes = false;
-  bool observer = false;
-  std::uint64_t match = 0;   ///< its log is durable up to here
   std::uint64_t handled = 0; ///< it holds everything up to here, files included
-  std::chrono::milliseconds silent{0};
 };
 
 /// Notes the index that the rule asks for. Lives on the active.
@@ -41,9 +38,5 @@ private:
 /// Why the votes may not change now, for people; empty: they may. A cluster of one may always get its second member.
 [[nodiscard]] std::string vote_change_defect(const std::vector<member_holding>& members,
                                              std::optional<std::uint64_t> floor);
-
-/// STA-09: some ordinary voter other than the active was heard of within a second and holds everything, in its log and in
-/// its files, up to the active's last index.
-[[nodiscard]] bool is_fail_over_safe(const std::vector<member_holding>& others, std::uint64_t last_index);
 
 } // namespace holdfast::cluster

@@ -164,11 +164,13 @@ void transfer_links::tell_consensus(instant now) {
   fitness.full = !facts_.setup->alone && facts_.status.own.full;
   for (const auto& member : facts_.setup->members) {
     const auto at = facts_.heard_at.find(member.raft_id);
-    if (!member.votes || at == facts_.heard_at.end() || now - at->second > fit_within ||
-        facts_.heard[member.raft_id].missing > 0 || has_failed_root(member.raft_id))
-      continue;
     const auto id = raft::parse_node_id(member.raft_id);
     if (!id)
+      continue;
+    if (at != facts_.heard_at.end() && facts_.heard[member.raft_id].full)
+      fitness.without_room.push_back(*id);
+    if (!member.votes || at == facts_.heard_at.end() || now - at->second > fit_within ||
+        facts_.heard[member.raft_id].missing > 0 || has_failed_root(member.raft_id))
       continue;
     fitness.whole.push_back(*id);
     if (!facts_.heard[member.raft_id].full)

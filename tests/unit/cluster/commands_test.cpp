@@ -67,7 +67,9 @@ TEST_CASE_FIXTURE(
   now.members.index = now.status.commit_index + 1;
   CHECK(std::holds_alternative<step::wait>(plan_member_removal(now, call, target)));
   now.members.index = 0;
-  now.linked.erase(now.records.members.at(planned_id(2)).raft_id);
+  target.obstacles = {{msg::obstacle::kind::copies, "files are spreading"}};
+  CHECK(std::holds_alternative<step::wait>(plan_member_removal(now, call, target)));
+  target.obstacles = {{msg::obstacle::kind::quorum, "no quorum"}};
   CHECK(outcome_of(plan_member_removal(now, call, target)) == msg::outcome::conflict);
   call.force = true;
   CHECK(std::get<raft::membership_change>(plan_member_removal(now, call, target)).id == raft::node_id{1, 3});

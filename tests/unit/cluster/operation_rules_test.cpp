@@ -11,10 +11,6 @@ namespace {
 constexpr std::uint64_t turn_noon_ms = 1'800'000'000'000;
 constexpr std::uint64_t turn_hour_ms = 3'600'000;
 
-std::string turn_id(int number) {
-  return "00000000-0000-4000-8000-00000000000" + std::to_string(number);
-}
-
 } // namespace
 
 TEST_CASE("VER-05 a restart lasts until that member tells of a new start, two minutes at most by any clock") {
@@ -31,34 +27,6 @@ TEST_CASE("VER-05 a restart lasts until that member tells of a new start, two mi
   facts.members["a"].version = "0.2.0";
   facts.members["a"].starts = 5;
   CHECK_FALSE(still_restarts(last, facts, turn_noon_ms));
-}
-
-TEST_CASE("VER-05 a member is spared only by a majority of all voters that answers and has caught up") {
-  msg::members_info members;
-  for (int number = 1; number <= 4; ++number)
-    members.members.push_back({raft::parse_node_id(turn_id(number)).value(), "", number != 4, false});
-  msg::consensus_status leader;
-  leader.node_id = turn_id(1);
-  for (int number = 2; number <= 4; ++number)
-    leader.progress.push_back({.id = turn_id(number), .match = 100});
-  const auto spared = [&](int number) {
-    return majority_without(turn_id(number), members, leader, 100, 500);
-  };
-  CHECK((spared(1) && spared(2) && spared(4)));
-  SUBCASE("silent") {
-    leader.progress[1].silent_ms = 500;
-  }
-  SUBCASE("behind") {
-    leader.progress[1].match = 99;
-  }
-  SUBCASE("fed a snapshot") {
-    leader.progress[1].snapshot = true;
-  }
-  CHECK_FALSE(spared(1)); // the member without a vote does not help
-  CHECK_FALSE(spared(2));
-  CHECK(spared(3));
-  members.joint = true;
-  CHECK_FALSE(spared(3));
 }
 
 TEST_CASE("B-11 the backups stay with one member, and pass to a passive one when that is away for a day") {

@@ -1,5 +1,5 @@
-// When votes may change without a file being lost, and when the active's death would lose nothing.
-// Requirements: PRE-06, STA-07, STA-09, OBS-08.
+// When votes may change without a file being lost.
+// Requirements: PRE-06.
 #include "actors/cluster/upkeep/vote_rules.hpp"
 
 #include <doctest/doctest.h>
@@ -17,10 +17,7 @@ std::vector<member_holding> voters(std::size_t count, std::size_t whole) {
   for (std::size_t i = 0; i < count; ++i)
     out.push_back({.raft_id = std::to_string(i),
                    .votes = true,
-                   .observer = false,
-                   .match = asked_for,
-                   .handled = i < whole ? asked_for : asked_for - 1,
-                   .silent = 10ms});
+                   .handled = i < whole ? asked_for : asked_for - 1});
   return out;
 }
 
@@ -78,22 +75,4 @@ TEST_CASE("PRE-06 what must be held is known a second after the votes changed or
   CHECK(floor.index() == 30);
   floor.look("term 2", 50, start + 6s);
   CHECK_FALSE(floor.index());
-}
-
-TEST_CASE(
-    "STA-07 STA-09 OBS-08 a fail-over is safe with one ordinary voter that has log and files and answers") {
-  const member_holding good{
-      .raft_id = "b", .votes = true, .observer = false, .match = 7, .handled = 7, .silent = 999ms};
-  CHECK(is_fail_over_safe({good}, 7));
-  CHECK_FALSE(is_fail_over_safe({}, 7));
-  CHECK_FALSE(is_fail_over_safe({good}, 8));
-  for (const auto spoil :
-       {+[](member_holding& one) { one.votes = false; }, +[](member_holding& one) { one.observer = true; },
-        +[](member_holding& one) { one.match = 6; }, +[](member_holding& one) { one.handled = 6; },
-        +[](member_holding& one) { one.silent = 1s; }}) {
-    auto other = good;
-    spoil(other);
-    CHECK_FALSE(is_fail_over_safe({other}, 7));
-    CHECK(is_fail_over_safe({other, good}, 7));
-  }
 }

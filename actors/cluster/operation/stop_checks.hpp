@@ -1,0 +1,28 @@
+// Gathers current facts for store/redundancy.hpp on the active member. An answer describes one moment and reserves nothing.
+// Loop thread only.
+// Requirements: STA-08, STA-09, STA-10.
+#pragma once
+
+#include "actors/cluster/upkeep/file_calls.hpp"
+#include "store/redundancy.hpp"
+
+namespace holdfast::cluster {
+
+class stop_checks : cluster_part {
+public:
+  stop_checks(const cluster_tools& with, file_calls& held) : cluster_part(with), held_(held) {}
+
+  /// On any member. What cannot be found out is a reason against.
+  answer_t check(msg::check_stop call);
+  /// Whether another member could take over with all data, at the latest after `wait`.
+  answer_t fail_over_safe(std::chrono::milliseconds wait);
+  /// On the active member. A refusal takes about two seconds, in which the others may catch up.
+  boost::asio::awaitable<std::vector<std::string>> reasons_against(std::string raft_id, bool destroy);
+
+private:
+  boost::asio::awaitable<std::vector<std::string>> ask_active(msg::check_stop call);
+
+  file_calls& held_;
+};
+
+} // namespace holdfast::cluster
