@@ -629,6 +629,19 @@ components:
     Empty:
       type: object
       description: "The route takes no input, but needs a JSON content type."
+    Permission:
+      type: object
+      required: [ok]
+      properties:
+        ok: {type: boolean}
+    StopVerdict:
+      type: object
+      required: [ConsensusID, Name, OK, Reasons]
+      properties:
+        ConsensusID: {type: string}
+        Name: {type: string}
+        OK: {type: boolean}
+        Reasons: {type: array, items: {type: string}}
     Readiness:
       type: object
       properties:
@@ -853,6 +866,18 @@ components:
         CAState: {type: string}
         Kept: {type: string}
         NodeCA: {type: string}
+        Successor: {type: string}
+        Predecessor: {type: string}
+        Endorsement: {type: string}
+    SuccessorCARequest:
+      type: object
+      properties:
+        Limits: {type: array, items: {type: string}}
+    CASwitch:
+      type: object
+      required: [Fingerprint]
+      properties:
+        Fingerprint: {type: string}
     CAStateChange:
       type: object
       required: [State]
@@ -1091,6 +1116,7 @@ components:
         Name: {type: string}
         MaxAgeS: {type: integer, format: int64}
         Error: {type: string}
+        Member: {type: string, writeOnly: true, description: "For the Name timer: the ConsensusID of the host that has the backup."}
         SinceMs: {type: integer, format: int64, readOnly: true}
         MadeMs: {type: integer, format: int64, readOnly: true}
     BackupTurn:
@@ -1107,6 +1133,7 @@ components:
         SinceMs: {type: integer, format: int64, readOnly: true, description: "Unix time of the first report, or of the cluster's restore."}
         MadeMs: {type: integer, format: int64, readOnly: true, description: "Unix time of the last success, or 0."}
         Error: {type: string}
+        Member: {type: string, writeOnly: true, description: "For the Name timer: the ConsensusID of the host that has the backup."}
     BackupPosition:
       type: object
       description: "Has more fields than are listed here."
@@ -1271,6 +1298,26 @@ paths:
       security: []
       responses:
         "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Activity"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /health/ok-to-stop:
+    get:
+      operationId: probeStop
+      tags: [node]
+      summary: "May this member, or the one named by node, be stopped now? 503 if not, or if that is not known."
+      security: []
+      parameters: [{name: node, in: query, schema: {type: string}}]
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Permission"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /health/ok-to-destroy:
+    get:
+      operationId: probeDestruction
+      tags: [node]
+      summary: "May this member, or the one named by node, be wiped now? 503 if not, or if that is not known."
+      security: []
+      parameters: [{name: node, in: query, schema: {type: string}}]
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Permission"}}}}
         default: {$ref: "#/components/responses/Error"}
   /metrics:
     get:
@@ -3270,6 +3317,31 @@ paths:
       responses:
         "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/PublicCertificates"}}}}
         default: {$ref: "#/components/responses/Error"}
+  /api/v3/system/cert/ca/successor:
+    put:
+      operationId: prepareSuccessorCA
+      tags: [certificates]
+      summary: "Create the successor of the API CA, unless there is one; superusers alone. Without Limits, it gets the present CA's."
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/SuccessorCARequest"}}}}
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/PublicCertificates"}}}}
+        default: {$ref: "#/components/responses/Error"}
+    delete:
+      operationId: dropSuccessorCA
+      tags: [certificates]
+      summary: "Discard the successor of the API CA, if there is one; superusers alone."
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/PublicCertificates"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v3/system/cert/ca/switch:
+    post:
+      operationId: switchCA
+      tags: [certificates]
+      summary: "Replace the API CA with its successor; superusers alone. 409 if that has another fingerprint."
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/CASwitch"}}}}
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/PublicCertificates"}}}}
+        default: {$ref: "#/components/responses/Error"}
   /api/v3/system/cert/names:
     get:
       operationId: getCertificateNames
@@ -3485,6 +3557,24 @@ paths:
       responses:
         "200": {description: Done., content: {application/json: {schema: {type: boolean}}}}
         default: {$ref: "#/components/responses/Error"}
+  /api/v3/system/consensus/okToStop:
+    get:
+      operationId: checkStop
+      tags: [cluster]
+      summary: "May this member, or the one named by node, be stopped now? With the reasons against it."
+      parameters: [{name: node, in: query, schema: {type: string}}]
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/StopVerdict"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v3/system/consensus/okToDestroy:
+    get:
+      operationId: checkDestruction
+      tags: [cluster]
+      summary: "May this member, or the one named by node, be wiped now? With the reasons against it."
+      parameters: [{name: node, in: query, schema: {type: string}}]
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/StopVerdict"}}}}
+        default: {$ref: "#/components/responses/Error"}
   /api/v3/system/consensus/enroll:
     post:
       operationId: enrollNode
@@ -3660,6 +3750,7 @@ paths:
       summary: "Record a successful backup, or with Error a failed one. It is expected from then on."
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/BackupJob"}}}}
       responses:
+        "200": {description: "Done, for a report with Member.", content: {application/json: {schema: {$ref: "#/components/schemas/BackupJob"}}}}
         "204": {description: Done.}
         default: {$ref: "#/components/responses/Error"}
   /api/v3/system/backup/jobs:
@@ -3687,6 +3778,7 @@ paths:
         required: true
         content: {application/json: {schema: {$ref: "#/components/schemas/BackupJob"}}}
       responses:
+        "200": {description: "Done, for a report with Member.", content: {application/json: {schema: {$ref: "#/components/schemas/BackupJob"}}}}
         "204": {description: Done.}
         default: {$ref: "#/components/responses/Error"}
   /api/v3/system/validation:
@@ -3699,6 +3791,16 @@ paths:
         "200": {description: "Defects (Model, Key, Message), Boot (What, Remedy: what keeps machines from booting) and Next, which is empty on the last page.", content: {application/json: {schema: {$ref: "#/components/schemas/Validation"}}}}
         default: {$ref: "#/components/responses/Error"}
   /api/v3/system/backup/key:
+    post:
+      operationId: presetRecoveryKey
+      tags: [backup]
+      summary: "Set the public recovery key unless another one is set. For superusers and the node's built-in backup account."
+      requestBody:
+        required: true
+        content: {application/json: {schema: {type: object, required: [PublicKey], properties: {PublicKey: {type: string}}}}}
+      responses:
+        "204": {description: Done.}
+        default: {$ref: "#/components/responses/Error"}
     put:
       operationId: setRecoveryKey
       tags: [backup]

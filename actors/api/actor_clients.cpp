@@ -48,6 +48,7 @@ msg::consensus_status with_members(msg::consensus_status status, const msg::clus
   if (cluster.removed)
     status.set_role(raft::role::removed);
   status.backup_bytes = cluster.backup_bytes;
+  status.catching_up = cluster.catching_up;
   return status;
 }
 

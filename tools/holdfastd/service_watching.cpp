@@ -126,7 +126,7 @@ void service::feed_watchdog() {
   });
 }
 
-/// Applies the rule of /health/ready. A member or standby may need other hosts for that, which may be started only after this
+/// Applies api::is_ready(), which leaves out the files of a new member. A member or standby may need other hosts for that, which may be started only after this
 /// one, so it stops waiting after 10 s without progress.
 boost::asio::awaitable<void> service::await_logins() {
   using namespace std::chrono_literals;

@@ -21,6 +21,7 @@ constexpr auto relayed_reads = std::to_array<std::string_view>(
     {"/metrics", "/api/v3/info", "/api/v3/interfaces", "/api/v3/logs", "/api/v3/system/actors",
      "/api/v3/system/crashes", "/api/v3/system/standby", "/api/v3/system/vip", "/api/v3/system/consensus/id",
      "/api/v3/system/consensus/files", "/api/v3/system/consensus/health", "/api/v3/system/consensus/peers",
+     "/api/v3/system/consensus/okToStop", "/api/v3/system/consensus/okToDestroy",
      "/api/v3/system/consensus/state", "/api/v3/system/consensus/verify", "/api/v3/system/actors/inspection"});
 constexpr std::string_view fail_over_safe_path = "/api/v3/system/consensus/failOverSafe";
 constexpr auto relayed_commands = std::to_array<std::string_view>(

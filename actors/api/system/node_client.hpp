@@ -39,6 +39,7 @@ struct node_facts {
   msg::shared_settings settings{};
   std::uint16_t boot_port = 0; ///< 0: boot files are not served
   std::function<bool()> serves_dhcp{}; ///< may be empty
+  bool strict_sync = false;            ///< --ha-sync strict
 };
 
 class node_client {

@@ -18,6 +18,8 @@ inline constexpr route_name open_routes[] = {
     // Load balancers and scripts.
     {net::http_method::get, "/health/ready"},
     {net::http_method::get, "/health/active"},
+    {net::http_method::get, "/health/ok-to-stop"},
+    {net::http_method::get, "/health/ok-to-destroy"},
     // Clients that have yet to decide whether to send credentials. Certificates are public.
     {net::http_method::get, "system/cert/public"},
     // Members and those who become one: proven by the cluster's token, a ticket or a member's key.
@@ -65,6 +67,8 @@ inline constexpr route_name account_routes[] = {
     {net::http_method::get, "system/consensus/peers"},
     {net::http_method::get, "system/consensus/state"},
     {net::http_method::post, "system/consensus/failOverSafe"},
+    {net::http_method::get, "system/consensus/okToStop"},
+    {net::http_method::get, "system/consensus/okToDestroy"},
     {net::http_method::get, "system/vip"},
     // An upload belongs to who began it. A commit is taken from members alone, and needs the right to each file in it.
     {net::http_method::post, "uploads/commit"},

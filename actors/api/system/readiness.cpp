@@ -29,6 +29,11 @@ bool is_ready(const msg::node_status& node, const std::optional<msg::consensus_s
   return consensus->members.size() > 1 || view->get(secrets_prefix, msg::base_token_secret) != nullptr;
 }
 
+bool is_replicating(const msg::consensus_status& consensus) {
+  const bool stopped = !consensus.leads() && consensus.own.low_space && consensus.own.faults.has(msg::part::log_disk);
+  return !consensus.catching_up && !stopped;
+}
+
 boost::asio::awaitable<bool> await_builtins(first_loop_services& shared, const net::http_head& head,
                                             const boost::asio::any_io_executor& loop) {
   if (!head.path.starts_with("/api/v3/") || head.path.starts_with("/api/v3/system/"))

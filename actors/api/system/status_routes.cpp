@@ -28,7 +28,7 @@ awaitable<net::http_response> get_ready(request_context&, system_services& with)
   const auto view = co_await local_view(with);
   const auto status = co_await with.node.status();
   const auto pair = co_await pair_status(with);
-  const bool ready = is_ready(with.shared.node.status(status), status, view.get(), pair.get());
+  const bool ready = is_ready(with.shared.node.status(status), status, view.get(), pair.get()) && is_replicating(*status);
   co_return json_response(ready ? R"({"ready":true})" : R"({"ready":false})",
                           ready ? http_status::ok : http_status::service_unavailable);
 }

@@ -16,7 +16,7 @@ EVERYTHING = [{"scope": "*", "action": "*", "specific": "*"}]
 SECRET = "correct-horse-battery"
 # Routes that every valid credential may use. An upload belongs to whoever began it.
 NO_PERMISSION = re.compile(r"/metrics|/swagger.json|/api/v3/(info|objects|indexes.*|ws|uploads/.*|system/(vip|console)|"
-                           r"system/consensus/(id|leader|active|peers|state|failOverSafe))")
+                           r"system/consensus/(id|leader|active|peers|state|failOverSafe|okToStop|okToDestroy))")
 # A rendering is limited to what its caller may get.
 ALLOWED = re.compile(r"GET (meta/)?machines(/[^/]+(/(params|actions).*)?)?|POST machines(/[^/]+/render)?|POST whoami")
 
