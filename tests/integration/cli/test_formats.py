@@ -48,6 +48,7 @@ CLUSTER = """
     system upgrade start; system upgrade status; system certs get; system certs export; system certs names; !system certs set note note
     ha id; ha leader; ha active; ha peers; ha state; ha dump; ha failOverSafe; ha join-token; ha priority; ha failback; !ha renumber x
     ha introduction introduction.json; ha doctor; ha diverged --base-root restored; ha roots; ha rotate; ha upgrade; ha verify
+    ha ready; ha ok-to-stop --wait 60s; ha ok-to-destroy server-3 --wait 60s
     ha drain server-3 --for 0; !ha address x; !ha restart absent; !ha remove absent; !ha dissolve; !ha repair-state --base-root absent
     vip status; actors; actors suspend vip; actors resume vip; !actors kill absent; !actors stall absent; !actors revive absent
     actors inspect api; actors why; !actors trace absent

@@ -12,6 +12,7 @@ void add_certificate_commands(CLI::App& group, const std::string& path, const st
 void add_ha_commands(CLI::App& system, context& c);
 void add_enrol_commands(CLI::App& ha, context& c);
 void add_trust_commands(CLI::App& ha, context& c);
+void add_stop_commands(CLI::App& ha, context& c);
 /// `ha address`, `ha leave`, `ha dissolve`.
 void add_change_commands(CLI::App& ha, context& c);
 

@@ -115,6 +115,7 @@ void verify_members(context& c) {
 void add_ha_commands(CLI::App& ha, context& c) {
   add_reads(ha, c);
   add_fail_over_safe(ha, c);
+  add_stop_commands(ha, c);
   add_enrol_commands(ha, c);
   add_doctor_command(ha, c);
   add_diverged_command(ha, c);

@@ -60,7 +60,7 @@ public:
   void check() {
     show();
     auto reasons = plan_.defects;
-    for (const auto& more : {plan_.waits, errors_found(), space_obstacles()})
+    for (const auto& more : {plan_.waits, errors_found(), space_obstacles(), stop_obstacles()})
       reasons.insert(reasons.end(), more.begin(), more.end());
     if (!reasons.empty())
       throw failure{"the upgrade cannot start now:" + as_list(reasons)};
@@ -153,6 +153,29 @@ private:
       context_.warnings()("the size of the data on " + members_[at].name + " could not be checked: " + error.what());
       return {};
     }
+  }
+
+  /// Why the next member would refuse to restart. None with --force, or while the active member runs an earlier release.
+  std::vector<std::string> stop_obstacles() {
+    if (context_.config.force || plan_.order.empty() || !plan_.waits.empty() || !plan_.defects.empty())
+      return {};
+    const auto is_active = [](const upgrade_member& one) { return text(one.health, "Active") == one.id; };
+    const auto active = std::ranges::find_if(members_, is_active);
+    if (active == members_.end())
+      return {};
+    const auto& next = members_[plan_.order.front()];
+    request what;
+    what.path = "system/consensus/okToStop";
+    what.parameters.emplace_back("node", next.id);
+    const auto response =
+        session_with(context_, peers_[static_cast<rapidjson::SizeType>(active - members_.begin())], restart_call_limit)->call_any(what);
+    std::vector<std::string> out;
+    if (response.status != http_status::ok)
+      return out;
+    const auto verdict = parse_json(response.body, "the response");
+    for (const auto& reason : json::array_at(verdict, "Reasons"))
+      out.push_back(next.name + " must not be stopped now. " + string_of(reason));
+    return out;
   }
 
   /// Empty if another member than the active one holds log and files.

@@ -25,7 +25,7 @@ x-member: &member
     RS_ADMIN_PASSWORD_FILE: /run/secrets/admin-password
     RS_SUPERVISED: "true"
   healthcheck:
-    test: [CMD, holdfast, profiles, show, global]
+    test: [CMD, holdfast, ha, ready]
     interval: 10s
     start_period: 60s
 
