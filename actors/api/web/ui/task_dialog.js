@@ -3,8 +3,9 @@ import {h, redraw, show} from './dom.js';
 import {findings, journal, model, now} from './model.js';
 import {badge, journalTable, problem, sentence} from './parts.js';
 
+const CHECK_INTERVAL_MS = 2000;
 const dialog = document.getElementById('task');
-let open = null; // {task, step: ask | sent | done | unknown, sinceMs, sent, error, unsafe}
+let open = null; // {task, step: ask | sent | done | unknown, sinceMs, sent, error, unsafe, reasons}
 
 const values = () => open.sent ?? Object.fromEntries(new FormData(dialog.querySelector('form') ?? undefined));
 
@@ -14,6 +15,15 @@ export function begin(task) {
   paintTask(); // makes the fields
   paintTask(); // says what follows from their values
   dialog.showModal();
+  if (task.check) keepChecking(open);
+}
+
+async function keepChecking(mine) {
+  while (open === mine) {
+    if (mine.step === 'ask') mine.reasons = await mine.task.check().catch(refusal => [`The cluster could not be asked whether this is safe. ${refusal.message}`]);
+    redraw();
+    await new Promise(resolve => setTimeout(resolve, CHECK_INTERVAL_MS));
+  }
 }
 
 export const closeTask = () => dialog.close();
@@ -49,8 +59,9 @@ function field({name, label, type, options}) {
 
 function risks(task, given) {
   const standing = task.own ? [] : findings().filter(one => one.Severity !== 'note' && one.Rule !== 'default-password');
-  const all = [...(task.risks?.(given) ?? []).filter(Boolean), ...standing.map(one => `${one.MemberName || 'Cluster'}: ${one.What}`)];
+  const all = [...open.reasons ?? [], ...(task.risks?.(given) ?? []).filter(Boolean), ...standing.map(one => `${one.MemberName || 'Cluster'}: ${one.What}`)];
   if (all.length) return h('div.notice.warning', h('div', h('b', 'Warnings'), h('ul', all.map(text => h('li', sentence(text))))));
+  if (task.check && !open.reasons) return h('p', badge('note', 'Checking'));
   return !task.own && h('p', badge('good', 'No warnings'));
 }
 

@@ -2,6 +2,7 @@
 //   title, verb     of the dialog and of its button
 //   says(values)    what will happen
 //   risks(values)   what makes it unsafe now, beside the findings
+//   check()         resolves to the cluster's own reasons against it, which are shown among the risks
 //   fields          [{name, label, type, options}]; each must be filled in
 //   typed           a name that must be typed, where it cannot be undone
 //   forced          the member may refuse it as unsafe, and takes it with `force`
@@ -9,7 +10,7 @@
 //   command(result) a command to show, made from what run() returned
 //   done(values)    true once the stream shows the result, for its answer may be lost when the address moves
 import {Refusal, call, logIn, request, segment, session} from './api.js';
-import {activeMember, answers, lagOf, memberOf, model, spare, votes} from './model.js';
+import {activeMember, answers, lagOf, memberOf, model, votes} from './model.js';
 
 const SWITCHOVER_MS = 20000;
 
@@ -19,7 +20,7 @@ function successors() {
     .sort((a, b) => ill(a) - ill(b) || lagOf(a) - lagOf(b));
 }
 
-const stopsWrites = member => answers(member) && votes(member) && spare() < 1 && `Without ${member.name} there is no quorum: writes stop while it is down.`;
+const reasonsAgainst = (question, member) => async () => (await call('GET', `system/consensus/${question}`, {query: {node: member.id}})).Reasons;
 const nobodyFollows = member => member.node?.Active && !successors().length && 'No other member can take the active role.';
 
 export const handOver = member => ({
@@ -73,7 +74,7 @@ export const restart = member => ({
   title: `Restart ${member.name}`,
   verb: 'Restart',
   says: () => `${member.name} ${member.node?.Active ? 'transfers the active role, then ' : ''}shuts down cleanly. Its service manager starts the installed version, and it catches up.`,
-  risks: () => [stopsWrites(member)],
+  check: reasonsAgainst('okToStop', member),
   run: (_, query) => call('POST', 'system/restart', {query: {...query, member: member.id}}),
 });
 
@@ -83,6 +84,7 @@ export const remove = member => ({
   typed: member.name,
   says: () => `${member.name} is removed and its certificates are revoked immediately. It keeps its data but stops serving. To rejoin, it must be enrolled again.`,
   risks: () => [model.members.length <= 3 && 'With fewer than three members, any failure stops writes.'],
+  check: reasonsAgainst('okToDestroy', member),
   run: (_, query) => call('DELETE', `system/consensus/node/${segment(member.id)}`, {query}),
   done: () => !memberOf(member.id),
 });
