@@ -20,7 +20,7 @@ from steady import LONGEST_ELECTION_TIMEOUT, STEADY_ACTIVE
 from upgrade_tools import Clients, Services
 from version_gate import DAMAGED
 
-NEWEST_FORMAT = 5
+NEWEST_FORMAT = 6
 FORMATS = {"0.2.0": 2, "0.3.0": 3, "0.4.0": 4, "0.5.0": 5}  # the newest log format of each release
 
 

@@ -118,7 +118,7 @@ def candidate(cluster, node, introduction, **record):
     body["Record"] = {"ConsensusID": own_id(node), "RaftID": own_id(node), "Incarnation": 1, "DrpID": "server-x",
                       "ConsensusAddr": cluster.consensus_addr(node), "ApiUrl": url_of(node), "ApiFingerprint": "",
                       "VirtInterface": "", "VirtInterfaceScript": "", "Observer": False, "Version": "0.1.0",
-                      "OS": "linux", "Arch": own_arch(cluster), "Joined": 0, "Format": 5, **record}
+                      "OS": "linux", "Arch": own_arch(cluster), "Joined": 0, "Format": 6, **record}
     return body
 
 

@@ -74,7 +74,7 @@ def test_refusals(cli, cluster, services):
     node = cluster.nodes[0]
     expect("already" in upgrade(cli, node), "nothing is to do at first")
     running = os.readlink(node.daemon)
-    newer = json.dumps({"Version": "9.9.9", "Format": 5, "OldestProtocol": 50, "NewestProtocol": 51})
+    newer = json.dumps({"Version": "9.9.9", "Format": 6, "OldestProtocol": 50, "NewestProtocol": 51})
     for script, in_check, in_restart in (
             (f"echo '{newer}'", ("9.9.9", "install the same", "is incompatible with"), None),
             ("echo holdfastd 0.1.0", ("cannot read the cluster's log",), "reads format 1"),
@@ -100,13 +100,13 @@ def test_a_busy_host(cluster, services):
     """A program that fails to respond once is asked again, and is not taken for 0.1.0, which knows only --version."""
     node = cluster.nodes[0]
     running = os.readlink(node.daemon)
-    newer = json.dumps({"Version": "9.9.9", "Format": 6, "OldestProtocol": 1, "NewestProtocol": 51})
+    newer = json.dumps({"Version": "9.9.9", "Format": 7, "OldestProtocol": 1, "NewestProtocol": 51})
     services.install(services.pretend(f"""
         [ "$1" != --version ] || exec echo holdfastd 9.9.9
         [ -e "$0.asked" ] || {{ : >"$0.asked"; kill -KILL $$; }}
         echo '{newer}'"""), [node])
     told = wait_for(lambda: (row := health(node)) and row["Installed"] and row, 30, "its version")
-    expect(told["InstalledFormat"] == 6, f"{told}")
+    expect(told["InstalledFormat"] == 7, f"{told}")
     services.install(running, [node])
 
 

@@ -13,7 +13,7 @@ from harness import Workplace, wait_for
 from mixed_versions import Mixed, last_release
 
 DAMAGED = 71
-FORMAT = 5
+FORMAT = 6
 
 
 def finish(node):
