@@ -271,7 +271,7 @@ msg::vip_report vip_report(const health_inputs& from) {
   if (!from.vip)
     return {.mode = "unknown", .address = mode == "address" || mode == "script" ? state.virt_addr : ""};
   const auto& vip = *from.vip;
-  const bool has_holder = from.consensus && !state.load_balanced;
+  const bool has_holder = from.consensus && !state.load_balanced && from.node.role != msg::node_role::forming;
   return {.consensus_id = state.consensus_id,
           .mode = mode,
           .address = state.virt_addr,
