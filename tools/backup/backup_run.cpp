@@ -2,7 +2,6 @@
 
 #include "store/backup_jobs.hpp"
 #include "tools/backup/backup_archive.hpp"
-#include "tools/backup/backup_origin.hpp"
 #include "tools/backup/content_copy.hpp"
 #include "tools/backup/log_copy.hpp"
 #include "tools/backup/recovery_keys.hpp"

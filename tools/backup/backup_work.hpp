@@ -29,7 +29,7 @@ struct backup_wish {
   std::function<std::unique_ptr<session>(std::size_t turn)> probe{};
   bool allow_stale = false; ///< accept a source that cannot confirm that it is current
   progress_sink show{};
-  bool auto_archive = false; ///< the backup of another cluster may be moved aside (backup_origin.hpp)
+  bool auto_archive = false; ///< the backup of another cluster may be moved aside (backup_archive.hpp)
   /// Without `once`: called often, with what keeps the backup from being current, or with nothing. May be null.
   std::function<void(const std::string& error)> report{};
   bool timer = false; ///< the source is whatever node runs on this host
