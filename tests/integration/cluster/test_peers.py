@@ -180,3 +180,13 @@ def test_an_established_site_founds_no_empty_cluster(place, cli):
     restart(two, peers=entries(nodes), secret=SECRET)
     await_members(nodes)
     assert one.client().call("GET", "profiles/restored") and "event=cluster_founded" in two.log_text()
+
+
+@pytest.mark.heavy
+def test_a_command_founds_an_empty_cluster_all_the_same(place, cli):
+    one, two = nodes = hosts(place, 2, found="false", id="site")
+    launch(*nodes)
+    await_finding(cli, two, "cluster-not-formed", "holdfast ha init --force")
+    cli.ha(two, "init", "--force", "--load-balancer", Cluster.virtual, "--insecure")
+    wait_for(lambda: "event=joined" in one.log_text(), 30, "the other host to join")
+    assert "has no effect" not in one.log_text()
