@@ -378,11 +378,11 @@ def test_backups(place, operator):
     operator.sees_end(node, "backup-missing")
     operator.run(node, *operator.sees(node, "backup-old"))
     operator.sees_end(node, "backup-old")
-    other = place.node("other").start()
+    other = place.node("other", extra=["--drp-id", "other"]).start()
     other.client().call("POST", "profiles", {"Name": "data"})
     timer = f"holdfast backup run {place.path}/backup --once --every-member --auto-archive --hooks {place.path}/none"
     expect(operator.shell(other, timer).returncode == 1, "another cluster's backup was displaced")
-    operator.run(other, *operator.sees(other, "backup-other-cluster", other.state_file()["ConsensusID"]), DIR=f"{place.path}/backup")
+    operator.run(other, *operator.sees(other, "backup-other-cluster", "other"), DIR=f"{place.path}/backup")
     expect(operator.shell(other, timer).returncode == 0, "the timer did not continue")
     operator.sees_end(other, "backup-other-cluster")
 
