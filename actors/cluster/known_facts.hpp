@@ -49,6 +49,9 @@ struct known_facts {
   bool forming = false;            ///< see routing_view::forming (formation)
   std::string superseded_by;       ///< the listed peer that was recovered from this cluster (peer_watch)
   bool catching_up = true;         ///< see cluster_snapshot; it starts out true, until its file is read (catch_up)
+  /// Of a node that is to join unattended: whether it has a token or sees a member. Nothing before its first attempt
+  /// (node_setup, formation).
+  std::optional<bool> has_cluster_to_join;
   command_queue commands;
   std::uint64_t backup_made_ms = 0;                  ///< see backup_record (upkeep)
   std::map<std::string, std::string> vip_interfaces; ///< by entry of ExtraVirtAddrs (own_addresses)

@@ -101,7 +101,10 @@ void routing::publish() const {
     next->consensus_ids[raft_id] = known_.to_consensus_id(raft_id);
   };
   next->removed = life_.is_removed();
-  next->catching_up = known_.join || (known_.state->consensus_enabled ? known_.catching_up : !config_.join_token_file.empty());
+  const bool unattended = !config_.join_token_file.empty() || !config_.formation.peers.empty();
+  next->catching_up =
+      known_.join || (known_.state->consensus_enabled ? known_.catching_up
+                                                      : known_.has_cluster_to_join.value_or(unattended));
   if (known_.has_members())
     add_id(known_.own_raft_id());
   if (known_.has_members() && next->removed) {

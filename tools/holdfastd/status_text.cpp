@@ -27,7 +27,7 @@ std::string member_status_text(const msg::node_status& node, const msg::consensu
 std::string role_text(const msg::node_status& node, const std::optional<msg::consensus_status>& consensus) {
   using enum msg::node_role;
   if (node.role == forming)
-    return "waiting to form a cluster; holdfast status says why";
+    return "waiting to form a cluster, or its cluster may not serve; holdfast status says why";
   if (!consensus)
     return "the replicated state does not respond";
   if (node.role == removed || node.raft_role == raft::role::removed)

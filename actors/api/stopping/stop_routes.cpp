@@ -76,6 +76,9 @@ awaitable<reason_list> judge_stop(request_context& ctx, system_services& with, m
   const auto state = with.node.ha_state();
   if (role == msg::node_role::removed && call.member == state->consensus_id)
     co_return reason_list();
+  if (role == msg::node_role::forming)
+    co_return reason_list(
+        1, "It has not joined its cluster, or that cluster does not serve: see holdfast status");
   if (state->consensus_enabled) {
     const auto answer = co_await with.node.cluster(std::move(call));
     const auto* verdict = answer.get<msg::stop_verdict>();

@@ -55,6 +55,7 @@ awaitable<void> formation::run() {
       trouble = error.what();
     }
     known_.forming = known_.forming && !was_member;
+    known_.has_cluster_to_join = known_.has_cluster_to_join == true && !was_member;
     trouble_ = was_member ? "" : trouble;
     msg::log_line("formation_waiting").track(trouble_);
     msg::log_line("shared_secret_unusable").track(was_member ? trouble : "");
@@ -170,6 +171,10 @@ awaitable<std::string> formation::take_step() {
     others = co_await poll();
   if (!is_ready())
     co_return std::string();
+  known_.has_cluster_to_join =
+      known_.has_cluster_to_join == true || std::ranges::any_of(others, [](const polled_peer& one) {
+        return one.response && one.response->stage == peer_stage::member;
+      });
   auto step = plan_formation(own_status(), others);
   if (step.what == formation_step::action::found)
     co_return co_await found_cluster();

@@ -214,15 +214,18 @@ awaitable<void> node_setup::join_unattended() {
     };
     try {
       co_await files_.run(std::move(read));
+      known_.has_cluster_to_join = !call.token.empty();
       out = co_await join_with_token(call);
     } catch (const std::exception& error) {
       runtime::rethrow_cancellation(error);
       out = refused(outcome::failed, error.what());
+      known_.has_cluster_to_join = !call.token.empty();
     }
     msg::log_line("join_waiting")
         .with("file", config_.join_token_file)
         .track(fmt::format("{}", fmt::join(out.messages, "; ")));
   }
+  known_.has_cluster_to_join = false;
   msg::resolve_error("join_waiting");
 }
 

@@ -146,12 +146,13 @@ def test_observers_cannot_take_over(place, cli):
 def test_a_standalone_node_and_one_that_waits_to_join(node, place, cli):
     assert probe(node, "ready") and not probe(node, "ok-to-stop")
     assert "not a member of a cluster" in refusal(cli, node, "ok-to-destroy")
-    waiting = place.node("waiting", extra=("--ha-join-token-file", str(place.path / "token"))).start(wait=False)
-    wait_for(lambda: quietly(lambda: waiting.client().call("GET", "profiles/global")), 30, "the node to serve")
-    assert not probe(waiting, "ready")
+    # A script may wait for the node before it writes the token.
+    waiting = place.node("waiting", extra=("--ha-join-token-file", str(place.path / "token"))).start()
+    (place.path / "token").write_text("a token that does not work\n")
+    wait_for(lambda: not probe(waiting, "ready"), 30, "a node with a token to be unready")
 
 
-@pytest.mark.parametrize("strict", [False, pytest.param(True, marks=pytest.mark.heavy)])
+@pytest.mark.parametrize("strict", [False, True])
 def test_a_pair(place, cli, strict):
     active, standby = pair_tools.pair(place, extra=("--ha-sync", "strict") if strict else ())
     for node in (active, standby):

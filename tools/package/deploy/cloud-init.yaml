@@ -1,6 +1,8 @@
 #cloud-config
 # The same user data for every member, on Debian 12 or 13. Replace the names, the address, the URL and the two secrets; the
 # daemon refuses the placeholders. The manual's page start/unattended.md explains each setting.
+# Let an autoscaler wait for https://HOST:8092/health/ok-to-destroy before it deletes a host, and for /health/ready after it has
+# created one: see operate/replacing-hosts.md.
 write_files:
   # The daemon reads this file again and again. LoadCredential= would give it a copy, which hides a replacement.
   - path: /etc/holdfast/cluster-secret
