@@ -23,7 +23,7 @@ tests-of-0.4.0  12  the same for that release
 tests-of-0.5.0  20  the same for that release
 sanitize        35  the integration tests of the daemon under ASan and UBSan
 sanitize-units  15  libraries, decoders and the store under ASan and UBSan
-operating       45  web UI, alerts with Prometheus, and packages under systemd
+operating       55  web UI, alerts with Prometheus, and packages under systemd
 pairs           25  synchronous pairs under long loads and 1,000 kills
 operators       30  200 sequences of backups, restores, promotions and other operator actions
 services        40  306 faults around a fenced service, and the examples under systemd
