@@ -1109,16 +1109,6 @@ components:
       type: object
       properties:
         Made: {type: boolean}
-    BackupJob:
-      type: object
-      required: [Name, MaxAgeS]
-      properties:
-        Name: {type: string}
-        MaxAgeS: {type: integer, format: int64}
-        Error: {type: string}
-        Member: {type: string, writeOnly: true, description: "For the Name timer: the ConsensusID of the host that has the backup."}
-        SinceMs: {type: integer, format: int64, readOnly: true}
-        MadeMs: {type: integer, format: int64, readOnly: true}
     BackupTurn:
       type: object
       properties:
@@ -3726,32 +3716,6 @@ paths:
       summary: "Get the log index that a current backup must reach, and the secrets encrypted for the recovery key."
       responses:
         "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/BackupPosition"}}}}
-        default: {$ref: "#/components/responses/Error"}
-  /api/v3/system/backup/jobs:
-    get:
-      operationId: listBackupJobs
-      tags: [backup]
-      summary: "List the expected backups."
-      responses:
-        "200": {description: Done., content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/BackupJob"}}}}}
-        default: {$ref: "#/components/responses/Error"}
-    delete:
-      operationId: forgetBackupJob
-      tags: [backup]
-      summary: "Stop expecting a backup. Superusers only."
-      parameters: [{name: name, in: query, required: true, schema: {type: string}}]
-      responses:
-        "204": {description: Done.}
-        default: {$ref: "#/components/responses/Error"}
-  /api/v3/system/backup/report:
-    post:
-      operationId: reportBackup
-      tags: [backup]
-      summary: "Record a successful backup, or with Error a failed one. It is expected from then on."
-      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/BackupJob"}}}}
-      responses:
-        "200": {description: "Done, for a report with Member.", content: {application/json: {schema: {$ref: "#/components/schemas/BackupJob"}}}}
-        "204": {description: Done.}
         default: {$ref: "#/components/responses/Error"}
   /api/v3/system/backup/jobs:
     get:

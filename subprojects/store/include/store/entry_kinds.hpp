@@ -40,7 +40,7 @@ enum class entry_kind : std::uint8_t {
 ///   3  join tokens, advertised and changing addresses, several virtual IPs, priorities, keys
 ///   4  the etcd keyspace, deltas of large objects
 ///   5  tokens and secure values depend on salts (store/salts.hpp)
-///   6  the API CA may have a successor (store/api_ca.hpp)
+///   6  a successor of the API CA (store/api_ca.hpp), AwaitsPeers and RecoveredFrom (store/cluster_records.hpp)
 inline constexpr std::uint32_t newest_format = 6;
 inline constexpr std::uint32_t setup_format = 3;
 inline constexpr std::uint32_t delta_format = 4;
