@@ -275,7 +275,8 @@ using cluster_call =
                  admit_node, set_certificate, remove_member, finish_upgrade, hand_over_role, take_role,
                  is_fail_over_safe, restart_node, change_address, leave_cluster, dissolve_cluster,
                  take_backup_turn, member_call, init_cluster, join_cluster, get_join_progress,
-                 manage_join_tokens, redeem_join_token, renumber_node, manage_priorities, query_peer, check_stop>;
+                 manage_join_tokens, redeem_join_token, renumber_node, manage_priorities, query_peer,
+                 check_stop>;
 
 template <class... Calls>
 [[nodiscard]] std::string_view name_of(const std::variant<Calls...>& call) {

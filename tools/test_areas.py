@@ -33,6 +33,7 @@ AREAS = {
     "actors/api/rebar/content": "cli/packs clients/one_node",
     "actors/api/rebar/jobs": "api/job_ api/machines_gone files/files_logs clients/machines clients/agent_proxy provisioning/",
     "actors/api/rebar/render": "clients/render cli/render_cli boot/boot_rendering provisioning/ previous/old_templates",
+    "actors/api/stopping": "cluster/stop_checks",
     "actors/api/system": "cluster/status cli/ha_verbs monitoring/monitoring hosts/readiness",
     "actors/api/web": "monitoring/page.py",
     "actors/audit": "monitoring/",

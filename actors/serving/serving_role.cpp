@@ -35,9 +35,9 @@ decision decide(role own, msg::store_phase phase, need wanted) {
 }
 
 std::string forming_reason(const msg::routing_view& routing) {
-  return routing.hold.empty()
-             ? "this node has not joined its cluster yet: use another member, or run holdfast status on this host"
-             : routing.hold + ": run holdfast status on this host";
+  return routing.hold.empty() ? "this node has not joined its cluster yet: use another member, or run "
+                                "holdfast status on this host"
+                              : routing.hold + ": run holdfast status on this host";
 }
 
 std::string_view name_of(role own) {

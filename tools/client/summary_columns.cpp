@@ -63,8 +63,9 @@ constexpr summary_choice summary_choices[] = {
     {"ha verify", "Member=ConsensusID Index Chain StateIndex StateHash Error"},
     {"system standby", "Paired Role State Active=ActiveId Epoch Alone Diverged Trouble "
                        "Streams:Name,Address,Purpose,State,Electable,LagBytes,LagMs"},
-    {"vip status", "Member=ConsensusID VirtualIP=VirtAddr Interface=VirtInterface Mode Holder Holding LeaseLeftMs "
-                   "LinkUp GuardReady=Guard.Ready Conflicts=Conflicts.Count Trouble LastError Addresses"},
+    {"vip status",
+     "Member=ConsensusID VirtualIP=VirtAddr Interface=VirtInterface Mode Holder Holding LeaseLeftMs "
+     "LinkUp GuardReady=Guard.Ready Conflicts=Conflicts.Count Trouble LastError Addresses"},
 };
 
 bool is_among(const char* list, const std::string& word) {

@@ -230,8 +230,8 @@ std::optional<msg::fatal_report> finish_reset(const base_layout& layout) {
     error = cluster::put_tree_away(layout.tftpboot, layout.root + "/" + backup);
   if (!error.empty())
     return as_disk_failure(error);
-  for (const auto* name :
-       {"/standby.json", "/member.key", "/former-url", "/members.json", "/restored", "/drain.json", "/catching-up"}) {
+  for (const auto* name : {"/standby.json", "/member.key", "/former-url", "/members.json", "/restored",
+                           "/drain.json", "/catching-up"}) {
     if (std::filesystem::exists(layout.raft + name))
       std::filesystem::rename(layout.raft + name, layout.root + "/" + backup + "/raft" + name);
   }

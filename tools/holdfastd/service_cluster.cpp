@@ -77,8 +77,8 @@ cluster::cluster_config service::make_cluster_config() {
   config.listen_ip = settings_.listen;
   config.packaged = settings_.supervised || !settings_.remote_default_password;
   config.join_token_file = settings_.ha_join_token_file;
-  config.formation = {settings_.ha_peers, settings_.ha_secret, settings_.ha_secret_file, settings_.ha_found,
-                      settings_.ha_id, settings_.ha_address};
+  config.formation = {settings_.ha_peers, settings_.ha_secret, settings_.ha_secret_file,
+                      settings_.ha_found, settings_.ha_id,     settings_.ha_address};
   config.advertise = settings_.ha_advertise;
   config.listen_for = std::bind_front(&service::listen_for, this);
   config.user_data = api::kinds_with_user_data;

@@ -30,7 +30,8 @@ bool is_ready(const msg::node_status& node, const std::optional<msg::consensus_s
 }
 
 bool is_replicating(const msg::consensus_status& consensus) {
-  const bool stopped = !consensus.leads() && consensus.own.low_space && consensus.own.faults.has(msg::part::log_disk);
+  const bool stopped =
+      !consensus.leads() && consensus.own.low_space && consensus.own.faults.has(msg::part::log_disk);
   return !consensus.catching_up && !stopped;
 }
 

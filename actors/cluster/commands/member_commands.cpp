@@ -24,9 +24,11 @@ awaitable<msg::cluster_answer> member_commands::remove(msg::remove_member call) 
     if (now.is_active() && std::ranges::count(now.status.replicas, id, &msg::replica::id) > 0) {
       held_.watch(now.store.get(), now.status);
       const auto floor = held_.vote_floor_index();
-      target->obstacles = msg::obstacles_to_remove(held_.replicas(now.status, std::max(named, floor.value_or(0))), id);
+      target->obstacles =
+          msg::obstacles_to_remove(held_.replicas(now.status, std::max(named, floor.value_or(0))), id);
       if (!floor && target->obstacles.empty())
-        target->obstacles.push_back({.text = "The voting members or the active one changed less than a second ago"});
+        target->obstacles.push_back(
+            {.text = "The voting members or the active one changed less than a second ago"});
     }
     return plan_member_removal(now, call, *target);
   };

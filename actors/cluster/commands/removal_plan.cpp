@@ -27,15 +27,17 @@ bool has_obstacle(const removal_target& target, msg::obstacle::kind what) {
 
 /// Reports of files and of faults take a moment to arrive, so only a missing quorum is refused at once.
 command_step refuse_removal(const removal_target& target) {
-  std::string text = (target.record.name.empty() ? target.record.consensus_id : target.record.name) + " was not removed. ";
+  std::string text =
+      (target.record.name.empty() ? target.record.consensus_id : target.record.name) + " was not removed. ";
   for (const auto& one : target.obstacles)
     text += one.text + ". ";
   if (has_obstacle(target, msg::obstacle::kind::quorum))
     return refused(outcome::conflict, text + "Bring the others back, or remove the lost members first "
                                              "(?force=true only if they never come back)");
-  return step::wait{refused(outcome::conflict, text + "Wait until that has changed (holdfast status, holdfast files "
-                                                      "status), or accept it with --force (?force=true in the API)"),
-                    3s};
+  return step::wait{
+      refused(outcome::conflict, text + "Wait until that has changed (holdfast status, holdfast files "
+                                        "status), or accept it with --force (?force=true in the API)"),
+      3s};
 }
 
 } // namespace

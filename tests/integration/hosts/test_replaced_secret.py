@@ -21,7 +21,7 @@ def token_for(node, secret):
     return json.loads(reply["Status"]).get("Token") if reply else None
 
 
-@pytest.mark.parametrize("how", ["rename", *(pytest.param(how, marks=pytest.mark.heavy) for how in ("delete", "restart"))])
+@pytest.mark.parametrize("how", ["rename", "delete", "restart"])
 def test_tokens_end_with_the_secret(place, holdfast, how):
     cli, file = Cli(holdfast, place.path / "home"), write_file(place.path / "secret", OLD)
     member, other = Cluster(place, 2).nodes

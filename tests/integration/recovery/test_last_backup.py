@@ -74,7 +74,7 @@ def rules(host):
     return {one["Rule"]: one for one in json.loads(host.run("ha", "doctor").stdout)["Findings"]}
 
 
-@pytest.mark.parametrize("may_found", [True, pytest.param(False, marks=pytest.mark.heavy)])
+@pytest.mark.parametrize("may_found", [True, False])
 def test_all_volumes_are_lost(place, holdfast, may_found):
     site = Site(place, holdfast)
     first, second, rebuilt = site.hosts

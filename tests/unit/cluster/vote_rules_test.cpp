@@ -55,7 +55,7 @@ TEST_CASE("PRE-06 two votes at once could lose a file: so the second one waits f
 
 TEST_CASE("PRE-06 learners hold nothing for anybody, and their number does not count") {
   auto members = voters(3, 1);
-  members.push_back({.raft_id = "new", .match = asked_for, .handled = asked_for});
+  members.push_back({.raft_id = "new", .handled = asked_for});
   CHECK(vote_change_defect(members, asked_for) ==
         "1 of 3 voting members hold all files, and 2 must, or some could be lost with the change");
 }

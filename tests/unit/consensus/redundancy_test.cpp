@@ -141,8 +141,8 @@ TEST_CASE("the failure tolerance is above 0 exactly when every member may stop")
       one.takes_files = !rarely();
     }
     members[0].unheard = cut ? 0b10 : 0;
-    const bool all_may_stop =
-        std::ranges::all_of(members, [&](const replica& one) { return obstacles_to_stop(members, one.id).empty(); });
+    const bool all_may_stop = std::ranges::all_of(
+        members, [&](const replica& one) { return obstacles_to_stop(members, one.id).empty(); });
     const bool tolerates = failure_tolerance(members, members.size()) > 0;
     tolerant += tolerates ? 1 : 0;
     REQUIRE((tolerates == all_may_stop || (cut && all_may_stop))); // with a broken link, it is a lower bound
