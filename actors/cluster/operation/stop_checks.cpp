@@ -16,6 +16,8 @@ namespace {
 
 /// For a report of files to pass from one member's look to another's.
 constexpr auto catch_up_time = 2s;
+/// A member reports a silent peer once that peer's digest is two seconds old.
+constexpr auto link_report_time = 2300ms;
 constexpr auto relay_margin = 400ms;
 
 /// A member counts only if it has responded within `silence`, and has the log up to `index`.
@@ -77,7 +79,14 @@ awaitable<std::vector<std::string>> stop_checks::reasons_against(std::string raf
            (destroy ? msg::obstacles_to_destroy : msg::obstacles_to_stop)(std::move(members), raft_id))
         out.push_back(std::move(one.text));
     }
-    if (out.empty() || since > catch_up_time + config_.limits.heartbeat_interval || known_.closed)
+    // The links of this member have just been proved. Without it, the answer rests on the links between the others.
+    const auto own = std::ranges::find(raw.replicas, raw.node_id, &msg::replica::id);
+    const bool stays_active =
+        raft_id != raw.node_id && own != raw.replicas.end() && own->eligible && own->stores;
+    if (known_.closed)
+      co_return std::vector<std::string>(1, "The active member is stopping");
+    if (out.empty() ? stays_active || since > link_report_time
+                    : since > catch_up_time + config_.limits.heartbeat_interval)
       co_return out;
     co_await runtime::sleep_for(20ms);
   }

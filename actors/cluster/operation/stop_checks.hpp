@@ -16,7 +16,7 @@ public:
   answer_t check(msg::check_stop call);
   /// Whether another member could take over with all data, at the latest after `wait`.
   answer_t fail_over_safe(std::chrono::milliseconds wait);
-  /// On the active member. A refusal takes about two seconds, in which the others may catch up.
+  /// On the active member. It takes about two seconds, unless it permits another member to stop.
   boost::asio::awaitable<std::vector<std::string>> reasons_against(std::string raft_id, bool destroy);
 
 private:

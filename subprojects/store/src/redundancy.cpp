@@ -34,6 +34,11 @@ std::size_t count_of(const std::vector<replica>& members, replica_test test) {
   return static_cast<std::size_t>(std::ranges::count_if(members, test));
 }
 
+/// False for a cluster at its limit for files. A member that is late or down must not make it look like one.
+bool has_room_for_uploads(const std::vector<replica>& members, std::size_t majority) {
+  return count_of(members, [](const replica& one) { return one.votes && one.takes_files; }) >= majority;
+}
+
 /// The storing members that are linked with that one in both directions, itself included. 0 if it cannot become active.
 std::size_t reach_of(const std::vector<replica>& members, std::size_t one) {
   assert(members.size() <= 64);
@@ -87,8 +92,7 @@ std::vector<obstacle> obstacles_without(std::vector<replica> members, std::strin
                                         bool for_good) {
   using kind = obstacle::kind;
   const auto majority = voters / 2 + 1;
-  // A cluster that is at its limit for files takes no uploads with that member either.
-  const bool took_uploads = count_of(members, stores_uploads) >= majority;
+  const bool took_uploads = has_room_for_uploads(members, majority);
   take_down(members, id);
   std::vector<obstacle> out;
   const auto add = [&](kind what, std::string text) {
@@ -182,7 +186,7 @@ std::size_t failure_tolerance(const std::vector<replica>& members, std::size_t v
   // At worst, n failures take the n best connected members, and the next best loses n of its peers.
   const auto survives = [&](std::size_t failures) {
     return failures < reach.size() && reach[failures] >= majority + failures && holders > failures &&
-           (uploading < majority || uploading >= majority + failures);
+           (!has_room_for_uploads(members, majority) || uploading >= majority + failures);
   };
   std::size_t failures = 0;
   while (survives(failures + 1))

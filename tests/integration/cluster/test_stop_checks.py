@@ -93,6 +93,7 @@ def test_a_new_member_without_the_files(place, cli):
 
     assert not probe(third, "ready") and "is not ready" in refusal(cli, third, "ready")
     wait_for(lambda: "server-3 cannot store new files" in cli.run(first, "ha", "ok-to-stop")[1], 30, "uploads to need the member")
+    assert not any(probe(second, "ok-to-stop") for _ in range(3))
     assert "does not hold all files" in refusal(cli, first, "ok-to-destroy")
     assert not probe(second, "ok-to-destroy") and probe(third, "ok-to-destroy")
     assert "Files could be lost" in refusal(cli, first, "remove", own_id(second))

@@ -57,6 +57,18 @@ def test_one_way_block(site, sender, receiver):
 
 
 @pytest.mark.apart
+@pytest.mark.parametrize("count", [3])
+def test_the_active_member_may_not_stop_right_after_a_cut(site):
+    active = site.cluster.node(1)
+    assert run_on(active, site.holdfast, "ha", "ok-to-stop", "--wait", "30s").returncode == 0
+    with cut(site.rig, 2, 3):
+        refused = run_on(active, site.holdfast, "ha", "ok-to-stop")
+        assert refused.returncode == 1 and "has no link to enough of the others" in refused.stdout, refused.stdout
+        assert active.client().call("POST", "system/consensus/failOverSafe") is False
+        assert run_on(site.cluster.node(2), site.holdfast, "ha", "ok-to-stop", "--wait", "30s").returncode == 0
+
+
+@pytest.mark.apart
 @pytest.mark.parametrize("count, k", cases([(3, 1), (3, 3), (5, 1)], lambda all: zip(all)))
 def test_packet_loss(site, k):
     began = time.monotonic()

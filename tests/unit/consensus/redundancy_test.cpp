@@ -78,6 +78,11 @@ TEST_CASE("VER-05 a member may stop only if the others keep writes, the address,
     expected = obstacle::kind::uploads;
     culprit = "c cannot store new files";
   }
+  SUBCASE("nor does it help that this member has not responded yet") {
+    members[2].takes_files = members[0].stores = members[0].responds = false;
+    expected = obstacle::kind::uploads;
+    culprit = "c cannot store new files";
+  }
   SUBCASE("only this member has the files") {
     members[1].has_files = members[2].has_files = false;
     expected = obstacle::kind::files;
