@@ -114,7 +114,7 @@ def test_whole_objects(place, holdfast):
     operator.run("apply - --dry-run --exit-code", less)
     said = operator.run("apply - --whole --exit-code", less, code=3)
     for line in ("users/bob updated: Roles", "profiles/web updated: Meta.a, Params.cc", "lab updated: ActiveLeaseTime, Params.cc",
-                 "4 updated"):
+                 "4 updated", "users/bob: Roles was emptied"):
         contains(said, line)
     equal(operator.api.call("GET", "users/bob")["Roles"], [])
     equal(operator.api.call("GET", "machines/Name:web1"), machine | {"Params": {}})

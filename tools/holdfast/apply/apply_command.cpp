@@ -101,10 +101,15 @@ void report_item(context& c, apply_item& item, const apply_options& options) {
     return;
   *c.out << item_text(item, options) << std::flush; // so that an interrupted run has said what it did
   // Scripts read the line on standard output, which names a removed key like a changed one.
-  for (const auto& one : item.effects)
-    if (one.is_removal() && (item.result == apply_result::updated || item.result == apply_result::partial))
-      c.config.person.tell(printable(fmt::format("{}: {} {} removed", item.declared.label(), one.name(),
-                                                 options.dry_run ? "would be" : "was")));
+  if (item.result != apply_result::updated && item.result != apply_result::partial)
+    return;
+  for (const auto& one : item.effects) {
+    const bool emptied = options.whole && !one.key && one.before && (!one.after || one.after == "[]");
+    if (one.is_removal() || emptied)
+      c.config.person.tell(
+          printable(fmt::format("{}: {} {} {}", item.declared.label(), one.name(),
+                                options.dry_run ? "would be" : "was", emptied ? "emptied" : "removed")));
+  }
 }
 
 void report_run(context& c, const std::vector<apply_item>& items, const apply_options& options,
