@@ -257,8 +257,9 @@ void require_known_ca(const std::string& folder, const backup_record& record, co
       throw failure{trusted + " holds an invalid certificate: " + error.what()};
     }
   }
-  throw failure{folder + " is not a backup of the cluster whose API CA is in " + trusted +
-                ". Name another backup, or omit --expect-ca to restore this one"};
+  throw failure{"the API CA of " + folder + " is not in " + trusted +
+                ": it is the backup of another cluster, or was made before the CA was replaced. Name another "
+                "backup or the trust file of that time, or omit --expect-ca to restore this one"};
 }
 
 bool encrypts_secrets(const replay::state_snapshot& state) {

@@ -154,7 +154,7 @@ awaitable<void> require_clean_log(request_context& ctx, system_services& with) {
   throw api_error(
       unavailable(ctx.head().method_name,
                   "The log still has files with secrets that are not sealed. The active node compacts them "
-                  "when a backup is requested: try again, or connect to that node"));
+                  "when a backup is requested: try again, or connect to that node or to another member"));
 }
 
 /// Runs outside the actor: `standby` keeps sending while `api` is suspended, so permissions must still be checked.

@@ -104,7 +104,7 @@ std::string obstacle_at_member(const msg::peer_status& own, const polled_peer& m
 std::string obstacle_to_founding(const msg::peer_status& own, const polled_peer& other) {
   if (!other.response)
     return other.peer + " gave no valid response (" + other.response.error() +
-           "), and a new cluster needs every peer: start that host, or remove it from RS_HA_PEERS on all";
+           "), and a new cluster needs every peer: correct that, or remove that host from RS_HA_PEERS on all";
   const auto& status = *other.response;
   if (status.stage == peer_stage::removed)
     return other.peer + " holds the data of a cluster that removed it, and no peer is a member: add a member "
@@ -232,9 +232,10 @@ formation_step plan_formation(const msg::peer_status& own, const std::vector<pol
         "holdfast ha reset");
   const auto forbids = std::ranges::find(hosts, false, &msg::peer_status::may_found_empty);
   if (founder.stage == peer_stage::empty && forbids != hosts.end())
-    return wait_because("All peers are empty, and RS_HA_FOUND=false on " + (*forbids)->peer +
-                        " forbids an empty cluster: attach their data volumes, or restore a backup on one "
-                        "with holdfast restore. For a new site, run holdfast ha init --force on one");
+    return wait_because(
+        "All peers are empty, and RS_HA_FOUND=false on " + (*forbids)->peer +
+        " forbids an empty cluster: attach their data volumes, or restore a backup on one "
+        "with holdfast restore. For a new site, set RS_HA_FOUND=true on all peers and restart them");
   if (founder.observer)
     return wait_because(founder.peer +
                         " would found the cluster, but is an observer: set RS_HA_OBSERVER=false "

@@ -19,7 +19,8 @@ peer_problem second_cluster(const msg::peer_status& own, const std::string& peer
                             const msg::peer_status& other) {
   if (other.recovered_from == own.cluster_id)
     return {kind::second_cluster, peer + " belongs to a second cluster, which was recovered from this one",
-            "back up or copy what you need of both. To keep the recovered cluster, stop the members of this "
+            "back up or copy what you need of both; a backup of this one needs --allow-stale. To keep the "
+            "recovered cluster, stop the members of this "
             "one and run "
             "holdfast ha reset on them. To keep this one, do that on the members of the other"};
   if (own.recovered_from == other.cluster_id)

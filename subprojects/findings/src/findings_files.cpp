@@ -43,7 +43,7 @@ private:
     look_at_lost(files);
     if (files.full)
       add("files-full", severity::error, member,
-          fmt::format("has no disk space for files: {} free, {} files missing", mib(files.free_bytes),
+          fmt::format("has no disk space for files, or is at its --files-limit: {} free, {} files missing", mib(files.free_bytes),
                       files.missing),
           "free space or inodes (df -i) on the disk of --file-root, or raise --files-limit; replication "
           "resumes automatically");

@@ -186,7 +186,7 @@ def test_an_established_site_founds_no_empty_cluster(place, cli):
 def test_a_command_founds_an_empty_cluster_all_the_same(place, cli):
     one, two = nodes = hosts(place, 2, found="false", id="site")
     launch(*nodes)
-    await_finding(cli, two, "cluster-not-formed", "holdfast ha init --force")
+    await_finding(cli, two, "cluster-not-formed", "set RS_HA_FOUND=true")
     cli.ha(two, "init", "--force", "--load-balancer", Cluster.virtual, "--insecure")
     wait_for(lambda: "event=joined" in one.log_text(), 30, "the other host to join")
     assert "has no effect" not in one.log_text()

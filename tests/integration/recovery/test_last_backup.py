@@ -99,7 +99,7 @@ def test_all_volumes_are_lost(place, holdfast, may_found):
         for words in (("--if-named",), ("--auto-archive",), ("--if-named", "--auto-archive")):
             second.run("backup", "run", first.folder, "--once", *words)
         wrong = rebuilt.run("restore", rebuilt.folder, "--base-root", place.path / "none", "--expect-ca", trust)
-        expect(wrong.returncode == 1 and "not a backup of the cluster" in wrong.stderr, f"the empty cluster's backup: {wrong.stderr}")
+        expect(wrong.returncode == 1 and "is the backup of another cluster" in wrong.stderr, f"the empty cluster's backup: {wrong.stderr}")
     else:
         rebuilt.folder.mkdir()
         for host in site.hosts:
