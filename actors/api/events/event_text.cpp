@@ -37,7 +37,7 @@ bool is_journal_event(std::string_view action) {
   constexpr std::string_view names[] = {
       "active_changed", "actor_", "address_changed", "admin_password_file_ignored", "api_certificate_renewed",
       "api_ca_", "installed_certificate_revoked", "address_followed", "backup_forgotten", "wiped_member_removed",
-      "backup_member_named", "certificate_names_changed", "change_asked", "cluster_dissolved", "cluster_left",
+      "backup_member_named", "certificate_names_changed", "change_asked", "cluster_dissolved", "cluster_formed", "cluster_left",
       "cluster_token_changed", "drain", "fatal", "files_not_served", "files_served_again", "finding_",
       "host_paused", "join_token_", "log_discarded", "member_gone", "member_votes", "newcomer_down", "previous_",
       "recovery_key_set", "renumbered", "renumbering_undone", "repair", "repair_ordered", "restart_asked", "role",

@@ -36,8 +36,7 @@ awaitable<reason_list> ask_active_node(boost::asio::any_io_executor loop, msg::m
   net::client_request request;
   request.target = std::string(probe_path(call.destroy)) + "?node=" + call.member;
   request.headers.emplace_back("connection", "close");
-  const auto where = *url;
-  const auto response = co_await client.send(where, request, std::chrono::seconds(3), 4096);
+  const auto response = co_await client.send(*url, request, std::chrono::seconds(3), 4096);
   if (response.failure)
     co_return reason_list(1, "The active node " + active.name +
                                  " does not respond: " + response.failure.message);

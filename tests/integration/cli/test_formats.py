@@ -41,7 +41,7 @@ DATA = """
     events post '{"Type": "drill", "Action": "begin", "Key": "k"}'; logs get; objects list; prefs list; prefs set debugDhcp warn
     backup key recovery.key; backup run backup --once; backup verify backup; backup list backup
     backup jobs; backup forget timer
-    restore backup --base-root restored --recovery-key recovery.key; wal check restored/wal
+    restore backup --base-root restored --recovery-key recovery.key; wal check restored/wal; backup archive backup
     completion bash; completion zsh; completion fish"""
 CLUSTER = """
     info get; info check; info status; system standby; system actions; !system action x; !system runaction x; !system upgrade absent

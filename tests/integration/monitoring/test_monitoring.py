@@ -109,7 +109,7 @@ def test_metrics(watched):
                  'holdfast_request_seconds_bucket{kind="write",le="5"}'):
         expect(seen[name] > 0, name)
     expect(seen["holdfast_consensus_voters"] == 3, "three vote")
-    expect(any(re.fullmatch(r'holdfast_build_info\{version="(.+)",installed="\1",format="5"\}', name) for name in seen), "build")
+    expect(any(re.fullmatch(r'holdfast_build_info\{version="(.+)",installed="\1",format="6"\}', name) for name in seen), "build")
     for name in ("link_up", "behind_entries", "silent_seconds"):
         expect(sum(row.startswith(f"holdfast_peer_{name}{{") for row in seen) == 2, f"{name} of both others")
 

@@ -57,8 +57,14 @@ def is_fail_over_safe(node):
     return node.client().call("POST", "system/consensus/failOverSafe?waitFor=1s")
 
 
-def wait_returned(cluster, small, keys):
-    wait_tolerance(cluster.active(), 1)
+def wait_returned(cluster, small, keys, disk_is_full=False):
+    """On a disk that stays full, the member counts for writes again, but not for uploads."""
+    active = cluster.active()
+    if disk_is_full:
+        wait_for(lambda: [reason.partition(",")[0] for reason in active.client().call("GET", "system/consensus/okToStop")["Reasons"]]
+                 in ([], ["Uploads would stop"]), 60, "the small member to store writes")
+    else:
+        wait_tolerance(active, 1)
     wait_for(lambda: health(small)["Faults"] == [], 30, "the small member's faults to end")
     equal(Grpc.of(small).call("Range", **prefix(b"big/"), serializable=True, count_only=True).count, keys)
 
@@ -149,7 +155,7 @@ def test_small_member_gives_up_the_role(place):
     large = next(node for node in cluster.nodes[1:] if node is not cluster.active())
     status, _, body = large.client().request("POST", "/api/v3/system/restart", {})
     equal(status, 409)
-    contains(body, b"have space")
+    contains(body, b"lacks disk space or memory")
 
 
 def test_join_of_a_small_node(place, holdfast):
@@ -202,7 +208,7 @@ def test_returns_on_a_full_disk(unequal, kept, restarts):
     wait_for(lambda: not list((small.root / "wal").glob("*.new")), 30, "the small member's own snapshot to end")
     fill(small.root)
     delete_all_but(client, kept)
-    wait_returned(unequal, small, kept)
+    wait_returned(unequal, small, kept, disk_is_full=True)
     expect(small.process.poll() is None, "the daemon has exited")
     expect(kept == 0 or restarts or "event=log_discarded" in small.log_text(), "the snapshot had room beside the log")
 
@@ -222,7 +228,7 @@ def test_returns_with_entries_that_wait_for_room(unequal):
     filler = fill(small.root)
     os.truncate(filler, filler.stat().st_size - 200_000)  # for the snapshot, but for no entry
     delete_all_but(client, 0)
-    wait_returned(unequal, small, 0)
+    wait_returned(unequal, small, 0, disk_is_full=True)
 
 
 @pytest.mark.heavy
