@@ -235,6 +235,7 @@ def test_joining(place, holdfast):
     site.refused(node, "ha recover", "Nothing was changed", typed="ours\n")
     node.start(wait=False)
     site.check(node, "joining")
+    expect("BEGIN" not in site.refused(node, "system certs export", "repeat the command"), "an export without the cluster's CA")
     expect(holds(site.reset(node), "before-the-join"), "the reset lost the data from before the join")
 
 

@@ -40,7 +40,11 @@ net::public_certificates service::public_certificates() const {
   net::public_certificates out{own.cert, &current == &own ? std::string() : current.cert,
                                generated_certificates_.get(), cluster_certificates_};
   out.node_ca = node_ca_.get();
-  if (!api_ca_ || life_memory_->state == cluster::life_state::joining)
+  if (life_memory_->state == cluster::life_state::joining) { // an export must wait for the new cluster's CA
+    out.ca_state = "pending";
+    return out;
+  }
+  if (!api_ca_)
     return out;
   const auto ca = life_memory_->state == cluster::life_state::removed ? msg::api_ca_record{} : *api_ca_;
   out.ca = ca.cert;
