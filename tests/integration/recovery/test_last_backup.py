@@ -38,8 +38,10 @@ class Site:
         self.wait_whole()
 
     def wait_whole(self):
+        """A host serves requests before its join has finished, and its timer waits until then."""
         def is_member(node):
-            return node.state_file()["ConsensusEnabled"] and len(peer_ids(node)) == 3 and node.client().call("GET", "profiles/global")
+            life = node.client().call("GET", "system/consensus/state?lifecycle=true")["LifeCycle"]
+            return life == "member" and len(peer_ids(node)) == 3 and node.client().call("GET", "profiles/global")
         wait_for(lambda: quietly(lambda: all(is_member(host.node) for host in self.hosts)), DEADLINE, "three members")
 
     def step(self, number, host, backup=""):
@@ -106,6 +108,8 @@ def test_all_volumes_are_lost(place, holdfast, may_found):
             host.node.start(wait=False)
             wait_for(lambda h=host: h.run("ha", "state").returncode == 0, DEADLINE, "the daemon")
             expect(not host.backs_up(), "a waiting host made a backup")
+        early = first.run("system", "certs", "export")
+        expect(early.returncode == 0 and "export again" in early.stderr, f"no warning that the cluster's CA is missing: {early.stderr}")
     expect(files_in(first.folder) == real, "the real backup changed")
 
     restored = site.restore()

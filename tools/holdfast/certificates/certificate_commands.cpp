@@ -34,6 +34,25 @@ bool is_paired(session& server) {
   return !http_status::is_error(response.status) && flag(parse_json(response.body, "the response"), "Paired");
 }
 
+bool is_unready(session& server) {
+  request what;
+  what.path = "/health/ready";
+  what.one_node = true;
+  return server.call_any(std::move(what)).status == http_status::service_unavailable;
+}
+
+/// For a node that knows no other one, although it may be about to.
+void warn_if_early(context& c) {
+  if (is_paired(c.server()))
+    c.warnings()(
+        "the other node of this pair is not known yet: export again once `holdfast ha peers` lists it, or "
+        "clients will fail after a failover");
+  else if (is_unready(c.server()))
+    c.warnings()(
+        "this node is not ready, and the file covers no other one: if it waits for its cluster, export again "
+        "after `holdfast ha ready --wait 5m`");
+}
+
 /// Prints all or nothing, because a client with a partial file would fail only after a failover.
 void export_certificates(context& c, bool with_members) {
   const auto own = settled_certificates(c.server());
@@ -70,10 +89,8 @@ void export_certificates(context& c, bool with_members) {
       add_node(other ? settled_certificates(*session_with(c, peer, std::chrono::seconds(10))) : own);
     }
   }
-  if (own.cluster.empty() && (!peers.IsArray() || peers.Size() <= 1) && is_paired(c.server()))
-    c.warnings()(
-        "the other node of this pair is not known yet: export again once `holdfast ha peers` lists it, or "
-        "clients will fail after a failover");
+  if (own.cluster.empty() && (!peers.IsArray() || peers.Size() <= 1))
+    warn_if_early(c);
   std::string bundle;
   for (const auto& pem : out)
     bundle += pem;
