@@ -1,8 +1,9 @@
 #include "tools/chaos/runner.hpp"
 
+#include "tools/chaos/checks/final_state.hpp"
 #include "tools/chaos/checks/held_files.hpp"
 #include "tools/chaos/checks/logged_terms.hpp"
-#include "tools/chaos/cluster/json_edit.hpp"
+#include "tools/chaos/cluster/conditions.hpp"
 #include "tools/chaos/faults/nemesis.hpp"
 #include "tools/chaos/report/inspections.hpp"
 #include "tools/chaos/scenario/scenario_words.hpp"
@@ -20,13 +21,11 @@
 #include <algorithm>
 #include <cstdio>
 #include <filesystem>
-#include <set>
 
 namespace holdfast::chaos {
 
 namespace {
 
-namespace fs = std::filesystem;
 using namespace std::chrono_literals;
 
 bool moves_clocks(const scenario& what) {
@@ -66,7 +65,8 @@ public:
         etcd_clients_(io.get_executor(), cluster_, what, out.record, options.seed, [this](const tick& one) { workload_.note(one); }),
         samplers_(cluster_, out.record, [this](unsigned active) { workload_.hint(active); }),
         status_(cluster_, out.record.status, meant_to_break() ? "" : options.cli, options.folder),
-        admins_(cluster_, what, out.record, options.seed, [this](const std::string& text) { say(text); }) {}
+        admins_(cluster_, what, out.record, options.seed, [this](const std::string& text) { say(text); }),
+        final_(cluster_, what, meant_to_break(), troubles_) {}
 
   asio::awaitable<void> run() {
     std::exception_ptr thrown;
@@ -113,7 +113,7 @@ private:
       troubles_.push_back(std::move(unsettled));
     if (checks_progress && what_.cluster.virtual_ip)
       co_await wait_at_end(condition_kind::address, 0);
-    co_await learn_members();
+    co_await final_.learn_members();
     co_await etcd_clients_.finish(30s);
     co_await settle();
     co_await samplers_.stop();
@@ -128,14 +128,10 @@ private:
         troubles_.push_back("a client failed: " + failure);
     }
     give_verdict();
-    if (out_.verdict.passed || rest_index_.empty())
+    if (out_.verdict.passed)
       co_return;
-    // The hash of the state follows the last write by seconds, and may have been written while the logs were compared.
-    const bool still = co_await at_rest(rest_index_);
-    if (still)
-      co_return;
-    co_await come_to_rest();
-    give_verdict();
+    if (const bool moved = co_await final_.await_late_entry(); moved)
+      give_verdict();
   }
 
   [[nodiscard]] bool reports_times() const { return options_.times == time_bounds::reported; }
@@ -164,7 +160,7 @@ private:
   }
 
   void give_verdict() {
-    out_.verdict = judge(what_, out_.record, states_, troubles_, options_.times);
+    out_.verdict = judge(what_, out_.record, final_.members(), troubles_, options_.times);
     out_.verdict.figures.insert(out_.verdict.figures.end(), waits_.begin(), waits_.end());
   }
 
@@ -249,9 +245,9 @@ private:
       if (one.condition == condition_kind::writes)
         holds = workload_.newest_acknowledged_call() > began;
       else if (one.condition == condition_kind::serving)
-        holds = co_await all_serve();
+        holds = co_await all_serve(cluster_);
       else if (one.condition == condition_kind::snapshot)
-        holds = co_await all_have_snapshots();
+        holds = co_await all_have_snapshots(cluster_);
       else if (one.condition == condition_kind::in_sync)
         holds = co_await cluster_.all_in_sync();
       else if (one.condition == condition_kind::files)
@@ -259,11 +255,11 @@ private:
       else if (one.condition == condition_kind::no_parts)
         holds = have_no_parts(cluster_, std::chrono::nanoseconds{now_ns() - began});
       else if (one.condition == condition_kind::address)
-        holds = co_await address_answers();
+        holds = co_await address_answers(cluster_);
       else if (one.condition == condition_kind::settled)
         holds = status_.phase_checked();
       else if (one.condition == condition_kind::down)
-        holds = any_is_down();
+        holds = any_is_down(cluster_);
       else if (auto* active = co_await cluster_.find_active(0ms))
         holds = one.condition == condition_kind::active || active->number != before;
       if (holds)
@@ -281,102 +277,6 @@ private:
     }
   }
 
-  bool any_is_down() {
-    const auto all = cluster_.enrolled();
-    return std::any_of(all.begin(), all.end(), [](auto* one) { return !one->process.running(); });
-  }
-
-  asio::awaitable<bool> all_serve() {
-    for (auto* one : cluster_.enrolled()) {
-      const auto got = co_await cluster_.ask(*one, "GET", "/health/ready", "", cluster_.poll_limit(1s));
-      if (!got.ok())
-        co_return false;
-    }
-    co_return true;
-  }
-
-  /// True when every member keeps a state on disk, and not only the log since the beginning.
-  asio::awaitable<bool> all_have_snapshots() {
-    constexpr std::uint64_t empty = 200; // bytes; the base a member starts with is shorter
-    for (auto* one : cluster_.enrolled()) {
-      const auto got =
-          co_await cluster_.ask(*one, "GET", "/api/v3/system/consensus/verify", "", cluster_.poll_limit(1s));
-      if (std::stoull("0" + member_of(got.body, "BaseBytes").value_or("")) <= empty)
-        co_return false;
-    }
-    co_return true;
-  }
-
-  /// True when the active member answers at the virtual address.
-  asio::awaitable<bool> address_answers() {
-    api_call what;
-    what.target = "/health/active";
-    what.time = cluster_.poll_limit(500ms);
-    const auto got = co_await cluster_.client().call(cluster_.virtual_place(), std::move(what));
-    co_return got.ok();
-  }
-
-  /// Asks the cluster who is a member, because an addition or a removal whose answer was lost may have
-  /// happened.
-  asio::awaitable<void> learn_members() {
-    const auto patience =
-        cluster_.limit(meant_to_break() ? 8s : 60s); // a cluster that is meant to be broken is not waited for
-    auto* active = co_await cluster_.find_active(patience);
-    if (!active) {
-      troubles_.push_back("no member became active within " + std::to_string(patience / 1s) +
-                          " s although all is healed");
-      co_return;
-    }
-    if (what_.cluster.standby)
-      co_return; // nobody joins or leaves
-    const auto peers = co_await cluster_.ask(*active, "GET", "/api/v3/system/consensus/peers");
-    const auto ids = column(peers.body, "ConsensusID");
-    for (auto& one : cluster_.members()) {
-      if (one->retired)
-        continue;
-      if (one->id.empty() && one->process.running()) {
-        const auto id = co_await cluster_.ask(*one, "GET", "/api/v3/system/consensus/id");
-        one->id = text_of(id.body);
-      }
-      one->enrolled = std::find(ids.begin(), ids.end(), one->id) != ids.end();
-      if (!one->enrolled) {
-        one->retired = true;
-        one->process.kill_and_wait();
-      }
-    }
-  }
-
-  /// True when all members are at the same index as in the last look.
-  asio::awaitable<bool> at_rest(std::string& index) {
-    std::set<std::string> seen;
-    for (auto* one : cluster_.enrolled()) {
-      const auto got =
-          co_await cluster_.ask(*one, "GET", "/api/v3/system/consensus/verify", "", cluster_.limit(6s));
-      seen.insert(got.ok() ? member_of(got.body, "LastIndex").value_or("?") + "/" +
-                                 member_of(got.body, "Generation").value_or("?")
-                           : "member " + std::to_string(one->number) + " " + got.text());
-    }
-    const auto now = seen.size() == 1 ? *seen.begin() : std::string();
-    const bool still = !now.empty() && now == index;
-    index = now;
-    co_return still;
-  }
-
-  asio::awaitable<void> come_to_rest() {
-    const auto end = cluster_.deadline(60s);
-    for (;;) {
-      const bool still = co_await at_rest(rest_index_);
-      if (still)
-        break;
-      if (now_ns() > end) {
-        troubles_.push_back("the members did not converge on one index within " +
-                            std::to_string(cluster_.limit(60s) / 1s) + " s");
-        break;
-      }
-      co_await sleep_for(400ms);
-    }
-  }
-
   asio::awaitable<void> settle() {
     status_.begin_phase("everything is healed", 0ms);
     co_await wait_at_end(condition_kind::settled, 0);
@@ -385,56 +285,7 @@ private:
     if (!active)
       co_return;
     co_await workload_.read_all(*active);
-    std::vector<member_files> files;
-    if (what_.files.clients > 0)
-      files = co_await read_files(cluster_, out_.record.files, cluster_.limit(meant_to_break() ? 10s : 60s));
-    co_await come_to_rest();
-    for (auto* one : cluster_.enrolled())
-      co_await read_back(*one, rest_index_.substr(0, rest_index_.find('/')));
-    for (auto& state : states_) {
-      const auto own = std::find_if(files.begin(), files.end(),
-                                    [&](const auto& one) { return one.number == state.number; });
-      if (own != files.end())
-        state.files = std::move(*own);
-    }
-    co_await read_hashes();
-  }
-
-  /// Reads the hash of each state. A last entry of the log (a state hash) may still pass meanwhile; then it
-  /// reads once more.
-  asio::awaitable<void> read_hashes() {
-    for (int attempt = 0; attempt < 5; ++attempt) {
-      std::set<std::string> at;
-      for (auto& state : states_) {
-        auto& one = *cluster_.members()[state.number - 1];
-        const auto got = co_await cluster_.ask(one, "GET", "/api/v3/system/consensus/verify");
-        const auto hash = member_of(got.body, "StateHash").value_or("");
-        const auto index = member_of(got.body, "StateIndex").value_or("");
-        at.insert(index);
-        state.state = hash.empty() ? "" : hash + " at index " + index;
-      }
-      if (at.size() <= 1)
-        co_return;
-      co_await sleep_for(200ms);
-    }
-  }
-
-  asio::awaitable<void> read_back(member& one, std::string index) {
-    member_state state;
-    state.number = one.number;
-    state.wal = one.root / "wal";
-    state.log = one.log;
-    const auto set =
-        co_await cluster_.ask(one, "GET", "/api/v3/params?consistency=local", "", cluster_.limit(30s));
-    const auto lists =
-        co_await cluster_.ask(one, "GET", "/api/v3/profiles?consistency=local", "", cluster_.limit(30s));
-    const auto digest = co_await cluster_.ask(one, "GET", "/api/v3/system/consensus/verify?index=" + index);
-    state.reached = set.ok() && lists.ok();
-    state.chain = member_of(digest.body, "Chain").value_or("");
-    for (const auto& [name, id] : named(set.body, set_prefix))
-      state.set.push_back(std::stoull("0" + id));
-    state.list = logged(lists.body, list_prefix);
-    states_.push_back(std::move(state));
+    co_await final_.read(out_.record);
   }
 
   asio::io_context& io_;
@@ -449,10 +300,9 @@ private:
   samplers samplers_;
   status_sampler status_;
   administrators admins_;
-  std::vector<member_state> states_;
   std::vector<time_figure> waits_;
   std::vector<std::string> troubles_; ///< of the run itself, and what members did not do in time
-  std::string rest_index_;            ///< as at_rest() saw it last; empty: the members differed
+  final_state final_;
   unsigned first_active_ = 0;
 };
 

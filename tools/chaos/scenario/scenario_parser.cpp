@@ -1,7 +1,7 @@
 #include "tools/chaos/scenario/scenario_parser.hpp"
 
-#include "tools/chaos/scenario/plan.hpp"
 #include "tools/chaos/scenario/scenario_lexer.hpp"
+#include "tools/chaos/scenario/scenario_rules.hpp"
 #include "tools/chaos/scenario/scenario_words.hpp"
 
 #include <algorithm>
@@ -41,86 +41,11 @@ public:
                            ", found the end of the file");
     if (out_.story.empty())
       throw scenario_error(out_.file + ":1:1: expected a line: scenario \"its story\"");
-    check_places(out_.steps);
-    if (out_.cluster.etcd && (forces_promotion(out_.steps) || std::ranges::count(out_.admin.commands, admin_command::promote) > 0))
-      refuse(1, "no 'promote … forced' and no 'admin … promote' with 'etcd', whose checkers allow no lost write");
+    check_statements_fit(out_);
     return std::move(out_);
   }
 
 private:
-  [[noreturn]] void refuse(unsigned line, const std::string& expected) const {
-    throw scenario_error(out_.file + ":" + std::to_string(line) + ":1: expected " + expected);
-  }
-
-  /// Refuses faults that the chosen place or disk cannot have.
-  void check_places(const std::vector<step>& steps) const {
-    const auto& c = out_.cluster;
-    if (c.several_ips && c.standby)
-      refuse(1, "'address virtual' for a pair, which has one virtual IP");
-    if (c.virtual_ip && c.place != place_kind::namespaces)
-      refuse(1, "'cluster … place namespaces' for 'address virtual'");
-    for (const auto& one : steps) {
-      check_places(one.body);
-      check_pair(one);
-      if (one.kind == step_kind::until && one.condition == condition_kind::address && !c.virtual_ip)
-        refuse(one.line, "'cluster … address virtual' to wait for its address");
-      if (one.kind == step_kind::until && one.condition == condition_kind::files && out_.files.clients == 0)
-        refuse(one.line, "a line 'files …' to wait for them");
-      if (one.kind == step_kind::act && needs_frames(one.act.what) && c.place != place_kind::namespaces)
-        refuse(one.line,
-               "'cluster … place namespaces' for '" + std::string(word_of(one.act.what).word) + "'");
-      const auto& drawn = one.swarm.faults;
-      if (!c.virtual_ip && std::any_of(drawn.begin(), drawn.end(), [](const auto& fault) {
-            return needs_address(find_swarm_action(fault));
-          }))
-        refuse(one.line, "'cluster … address virtual' for faults of its guard");
-      if (std::ranges::count(drawn, "power-cut") > 0 && c.disk == disk_kind::plain)
-        refuse(one.line, "'cluster … disk image' for 'power-cut'");
-      if (std::ranges::count(drawn, "fill") > 0 && c.disk != disk_kind::small)
-        refuse(one.line, "'cluster … disk small' for 'fill'");
-      if (one.kind == step_kind::liveness)
-        check_liveness(one);
-      if (one.kind != step_kind::act)
-        continue;
-      if ((one.act.what == action_kind::fill || one.act.what == action_kind::fill_files ||
-           one.act.what == action_kind::empty) &&
-          c.disk != disk_kind::small)
-        refuse(one.line, "'cluster … disk small' for 'fill' and 'empty'");
-      if (one.act.what == action_kind::power_cut && c.disk == disk_kind::plain)
-        refuse(one.line, "'cluster … disk image' for 'power-cut'");
-      if (needs_address(one.act.what) && !c.virtual_ip)
-        refuse(one.line, "'cluster … address virtual'");
-    }
-  }
-
-  void check_liveness(const step& one) const {
-    if (&one != &out_.steps.back())
-      refuse(one.line, "'liveness' as the last step, because its faults stay");
-    if (out_.cluster.standby)
-      refuse(one.line, "no 'liveness': 'cluster standby' has no majority");
-    const auto draws_members = [](const step& any) { return std::ranges::count(any.swarm.faults, "member") > 0; };
-    if (out_.admin.clients > 0 || std::ranges::any_of(out_.steps, draws_members))
-      refuse(one.line, "no 'admin' and no fault 'member' with 'liveness', which must know the majority");
-  }
-
-  void check_pair(const step& one) const {
-    const auto& c = out_.cluster;
-    const bool moves = one.act.what == action_kind::promote || one.act.what == action_kind::yield;
-    const bool waits = one.kind == step_kind::until && one.condition == condition_kind::in_sync;
-    if (!c.standby && (waits || (one.kind == step_kind::act && moves)))
-      refuse(one.line, "'cluster standby …' for 'promote', 'yield' and 'in-sync'");
-    if (!c.peers && one.kind == step_kind::act && one.act.what == action_kind::start_empty)
-      refuse(one.line, "'cluster peers …' for 'start-empty'");
-    if (c.standby && std::ranges::count(one.swarm.faults, "member") > 0)
-      refuse(one.line, "no fault 'member': nobody joins or leaves 'cluster standby'");
-    if (c.standby && c.place == place_kind::loopback && acts({one}, is_network_fault))
-      refuse(one.line, "'cluster standby … place namespaces' for faults of the network");
-  }
-
-  static bool needs_address(action_kind what) {
-    return what == action_kind::vip_delete || what == action_kind::vip_claim || harms_guard(what);
-  }
-
   void take_line(line_reader& words) {
     struct directive {
       std::string_view word;
