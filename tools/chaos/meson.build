@@ -5,6 +5,7 @@ chaos_pure_lib = static_library('holdfast_chaos_pure',
   'checks/administration.cpp', 'simulation/unsynced_writes.cpp',
   'checks/etcd_leases.cpp', 'checks/etcd_model.cpp', 'checks/etcd_serializability.cpp', 'checks/etcd_watches.cpp',
   'client/etcd_json.cpp', 'workload/etcd_requests.cpp', 'checks/coverage.cpp', 'scenario/scenario_rules.cpp',
+  'checks/instant.cpp', 'faults/fault_record.cpp', 'report/moment.cpp',
   include_directories: root_inc, dependencies: util_dep)
 chaos_check_dep = declare_dependency(link_with: chaos_pure_lib, include_directories: root_inc, dependencies: util_dep)
 # What looks at processes and namespaces of this host without Asio, so that it is tested alone.
@@ -16,7 +17,7 @@ chaos_exe = executable('holdfast-chaos',
   'runner.cpp', 'report/inspections.cpp', 'workload/file_clients.cpp', 'workload/key_registers.cpp', 'workload/samplers.cpp', 'workload/status_sampler.cpp', 'faults/trust_faults.cpp', 'faults/vip_faults.cpp', 'workload/workload.cpp', 'faults/health_faults.cpp',
   'simulation/fingerprint.cpp', 'simulation/sandbox.cpp', 'simulation/scheduler.cpp', 'workload/admin_commands.cpp',
   'workload/administrators.cpp', 'checks/logged_terms.cpp', 'client/etcd_gateway.cpp', 'workload/etcd_clients.cpp',
-  'faults/healing.cpp', 'workload/liveness.cpp', 'checks/final_state.cpp', 'cluster/conditions.cpp',
+  'faults/healing.cpp', 'workload/liveness.cpp', 'checks/final_state.cpp', 'cluster/conditions.cpp', 'faults/fault_monitor.cpp',
   dependencies: [chaos_check_dep, chaos_host_dep, net_dep], install: true,
   override_options: optimized ? ['optimization=1'] : []) # it waits for the members
 if get_option('unsafe_faults')

@@ -2,8 +2,10 @@
 
 #include "tools/chaos/checks/final_state.hpp"
 #include "tools/chaos/checks/held_files.hpp"
+#include "tools/chaos/checks/instant.hpp"
 #include "tools/chaos/checks/logged_terms.hpp"
 #include "tools/chaos/cluster/conditions.hpp"
+#include "tools/chaos/faults/fault_monitor.hpp"
 #include "tools/chaos/faults/nemesis.hpp"
 #include "tools/chaos/report/inspections.hpp"
 #include "tools/chaos/scenario/scenario_words.hpp"
@@ -60,6 +62,7 @@ public:
   runner(asio::io_context& io, const scenario& what, const run_options& options, run_outcome& out)
       : io_(io), what_(what), options_(options), out_(out),
         cluster_(io.get_executor(), config_of(what, options)), nemesis_(cluster_, options.seed),
+        monitor_(cluster_, out.record),
         workload_(cluster_, what, out.record, options.seed),
         file_clients_(cluster_, what, out.record, options.seed),
         etcd_clients_(io.get_executor(), cluster_, what, out.record, options.seed, [this](const tick& one) { workload_.note(one); }),
@@ -87,9 +90,12 @@ private:
     co_await cluster_.form();
     first_active_ = co_await workload_.prepare();
     co_await file_clients_.prepare();
-    co_await etcd_clients_.start();
+    start_run_clock();
+    out_.record.unix_ns_at_zero = std::chrono::system_clock::now().time_since_epoch() / 1ns - now_ns();
+    expect_success(true); // its time limit counts on the new clock
     say("the cluster of " + std::to_string(what_.cluster.members) + " is formed");
-    out_.record.load_from = now_ns();
+    monitor_.start(io_.get_executor());
+    co_await etcd_clients_.start();
     samplers_.start(io_.get_executor());
     workload_.start(io_.get_executor());
     status_.start(io_.get_executor());
@@ -109,6 +115,7 @@ private:
     say("the load is off, everything is healed");
     status_.end_phase();
     co_await nemesis_.recover();
+    monitor_.note_healed(cluster_.enrolled());
     if (auto unsettled = co_await admins_.finish(); !unsettled.empty())
       troubles_.push_back(std::move(unsettled));
     if (checks_progress && what_.cluster.virtual_ip)
@@ -191,10 +198,7 @@ private:
   }
   void tell(const timeline_event& event) const {
     if (options_.follow)
-      std::fprintf(stderr, "%8.3f s  %s\n",
-                   static_cast<double>(event.at - std::max(out_.record.load_from, out_.record.events[0].at)) /
-                       1e9,
-                   event.what.c_str());
+      std::fprintf(stderr, "%10s  %s\n", instant(event.at).c_str(), event.what.c_str());
   }
 
   /// True for a must-fail scenario.
@@ -204,8 +208,7 @@ private:
     if (one.kind == step_kind::wait) {
       co_await sleep_for(one.time);
     } else if (one.kind == step_kind::at) {
-      const auto target = out_.record.load_from + one.time.count() * 1'000'000;
-      co_await sleep_for(std::chrono::nanoseconds{std::max<std::int64_t>(0, target - now_ns())});
+      co_await sleep_for(one.time - std::chrono::nanoseconds{now_ns()});
     } else if (one.kind == step_kind::until) {
       const auto began = now_ns();
       expect_success(true);
@@ -216,7 +219,9 @@ private:
              std::chrono::nanoseconds{now_ns() - began}, one.time});
     } else if (one.kind == step_kind::liveness) {
       expect_success(true);
-      liveness_phase phase(cluster_, etcd_clients_, status_, nemesis_.heal_majority());
+      const auto majority = nemesis_.heal_majority();
+      monitor_.note_healed(majority);
+      liveness_phase phase(cluster_, etcd_clients_, status_, majority);
       say("members " + phase.majority_text() + " are healed, all other faults stay");
       out_.record.liveness = co_await phase.run(one.time);
     } else {
@@ -225,6 +230,7 @@ private:
       expect_success(!what.drawn);
       status_.end_phase();
       const auto event = co_await nemesis_.perform(what);
+      monitor_.note(event);
       if (forces_promotion({one}))
         out_.record.unfenced.push_back({event.at});
       check_status_after(event.what);
@@ -232,7 +238,7 @@ private:
       tell(event);
       if (!event.failure.empty() && !what.drawn)
         troubles_.push_back(what_.file + ":" + std::to_string(one.line) + ": expected '" + to_text(one.act) +
-                            "' to be done: " + event.failure);
+                            "' to be done at " + instant(event.at) + ": " + event.failure);
     }
   }
 
@@ -267,7 +273,7 @@ private:
       if (now_ns() > end) {
         troubles_.push_back(what_.file + ":" + std::to_string(one.line) + ": expected " +
                             std::string(word_of(one.condition)) + " within " +
-                            std::to_string(cluster_.limit(one.time).count()) + " ms");
+                            std::to_string(cluster_.limit(one.time).count()) + " ms, by " + instant(now_ns()));
         say(troubles_.back());
         if (!meant_to_break()) // the healing will remove the cause
           co_await save_inspections(cluster_, options_.folder, "timeout");
@@ -294,6 +300,7 @@ private:
   run_outcome& out_;
   cluster cluster_;
   nemesis nemesis_;
+  fault_monitor monitor_;
   workload workload_;
   file_clients file_clients_;
   etcd_clients etcd_clients_;

@@ -75,8 +75,8 @@ TEST_CASE("additions: lost, invented, refused and doubled ones are found, unknow
   const std::vector<addition> made = {added(1, op_outcome::ok), added(2, op_outcome::unknown),
                                       added(3, op_outcome::unknown), added(4, op_outcome::refused)};
   CHECK(check_added(made, {1, 2}, "m").empty());
-  CHECK(check_added(made, {2}, "m").front() == "m: 1 was acknowledged and is lost");
-  CHECK(check_added(made, {1, 4}, "m").front() == "m: 4 was refused but is present");
+  CHECK(check_added(made, {2}, "m").front() == "m: 1 was acknowledged at 0.000 s and is lost");
+  CHECK(check_added(made, {1, 4}, "m").front() == "m: 4 was refused at 0.000 s but is present");
   CHECK(check_added(made, {1, 9}, "m").front() == "m: 9 is present but was never added");
   CHECK(check_added(made, {1, 1}, "m").front().find("was added 2 times") != std::string::npos);
   CHECK(check_added(made, {1, 3, 3}, "m").size() == 1);
@@ -235,8 +235,8 @@ TEST_CASE("two members that acknowledge in turns must have led in turns") {
   CHECK(judge_them({ack(2, 150, 160), ack(1, 161, 170)}, once) == 1);
   const auto found = check_writers({ack(2, 150, 160), ack(1, 161, 170)}, once, 0);
   CHECK(found.front() ==
-        "member 1 acknowledged a write called at 161 ms although member 2 had acknowledged one "
-        "in term 3 at 160 ms");
+        "member 1 acknowledged a write called at 0.161 s although member 2 had acknowledged one "
+        "in term 3 at 0.160 s");
   // It came back.
   CHECK(judge_them({ack(2, 150, 160), ack(1, 161, 170)}, {once[0], once[1], {165 * ms, 1, 4}}) == 0);
   // Not yet at that time, and only once: then the other one was no writer any more.

@@ -49,7 +49,7 @@ TEST_CASE("two holders at one sample are a violation, one or none is not") {
   const auto found = check_one_holder(
       {{{7 * milli, {1, 3}}, {12 * milli, {1, 3}}, {17 * milli, {3}}, {22 * milli, {1, 3}}}, {}, {}});
   REQUIRE(found.size() == 2);
-  CHECK(found[0] == "at 7 ms the virtual IP is on members 1 3, for 10 ms");
+  CHECK(found[0] == "at 0.007 s the virtual IP is on members 1 3, for 10 ms");
 }
 
 TEST_CASE("what a frozen host left behind is the kernel's to take off, for three seconds and no longer") {
@@ -99,7 +99,7 @@ TEST_CASE("a run in which nobody looked for the address proves nothing") {
   std::erase_if(samples, [](const auto& one) { return one.at > 1000 * milli && one.at < 1120 * milli; });
   CHECK_FALSE(check_passes({samples, {{0, true}}, {}}, 5000, "watched"));
   CHECK(check_watched(samples, 0, 5000 * milli).front() ==
-        "at 1000 ms the virtual IP was not monitored for 120 ms");
+        "at 1.000 s the virtual IP was not monitored for 120 ms");
 }
 
 TEST_CASE("a longest gap of the address can be expected") {

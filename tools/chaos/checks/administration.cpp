@@ -1,5 +1,6 @@
 #include "tools/chaos/checks/administration.hpp"
 
+#include "tools/chaos/checks/instant.hpp"
 #include "tools/chaos/scenario/scenario_words.hpp"
 
 #include <algorithm>
@@ -40,7 +41,7 @@ std::vector<std::string> check_administration(const std::vector<admin_operation>
     };
     if (one.succeeded && !one.contradiction.empty() && std::ranges::none_of(all, explains))
       out.push_back(std::string(word_of(one.command)) + " of member " + std::to_string(one.member) +
-                    " succeeded, but " + one.contradiction);
+                    " succeeded at " + instant(one.finished) + ", but " + one.contradiction);
   }
   return out;
 }

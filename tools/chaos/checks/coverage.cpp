@@ -1,6 +1,10 @@
 #include "tools/chaos/checks/coverage.hpp"
 
+#include "tools/chaos/checks/instant.hpp"
+#include "tools/chaos/scenario/scenario_words.hpp"
+
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <iterator>
@@ -69,18 +73,89 @@ fenced_part part_between(const run_record& run, std::int64_t from, std::int64_t 
 }
 
 void skip_unfenced(const run_record& run, std::vector<skipped_check>& out) {
-  const auto moment = [&run](std::int64_t at) {
-    return at == unfenced_interval::open
-               ? "the end"
-               : fmt::format("{:.1f} s", static_cast<double>(at - run.load_from) / 1e9);
-  };
+  const auto moment = [](std::int64_t at) { return at == unfenced_interval::open ? "the end" : instant(at); };
   for (const auto& one : merged_intervals(run.unfenced))
     out.push_back(
         {"linearizable, one-writer, one-leader",
          fmt::format("from {} to {}, after an unfenced promotion", moment(one.from), moment(one.until))});
 }
 
+void add_planned_faults(const std::vector<step>& steps, std::set<std::string>& out) {
+  for (const auto& one : steps) {
+    if (one.kind == step_kind::act && !fault_name(one.act).empty())
+      out.emplace(fault_name(one.act));
+    out.insert(one.swarm.faults.begin(), one.swarm.faults.end());
+    add_planned_faults(one.body, out);
+  }
+}
+
+void skip_absent_faults(const scenario& what, const run_record& run, std::vector<skipped_check>& out) {
+  std::set<std::string> absent;
+  add_planned_faults(what.steps, absent);
+  for (const auto& [name, count] : count_faults(run))
+    absent.erase(name);
+  if (!absent.empty())
+    out.push_back({fmt::format("{}", fmt::join(absent, ", ")), "no such fault took effect"});
+}
+
 } // namespace
+
+std::map<std::string, std::size_t> count_faults(const run_record& run) {
+  std::map<std::string, std::size_t> out;
+  for (const auto& event : run.events) {
+    if (event.took_effect && event.act && !fault_name(*event.act).empty())
+      ++out[std::string(fault_name(*event.act))];
+  }
+  return out;
+}
+
+void mark_inconclusive(judged& verdict, const scenario& what, const run_record& run, std::size_t members) {
+  const auto require = [&verdict](bool seen, std::initializer_list<std::string_view> names,
+                                  const std::string& reason) {
+    for (auto& check : verdict.checks) {
+      if (!seen && check.lacks.empty() && std::ranges::count(names, check.name) > 0)
+        check.lacks = reason;
+    }
+  };
+  const auto any_succeeded = [](const auto& all, auto test) {
+    return std::ranges::any_of(
+        all, [&test](const auto& one) { return one.outcome == op_outcome::ok && test(one); });
+  };
+  const auto is_any = [](const addition&) { return true; };
+  const auto is_repeated = [](const addition& one) { return one.attempts > 1; };
+  require(what.workload.clients > 0, {"linearizable"}, "no 'workload' statement");
+  require(any_succeeded(run.registers, [](const operation& op) { return op.kind != op_kind::get; }),
+          {"linearizable"}, "no write to a register was acknowledged");
+  require(what.set.clients + what.append.clients > 0, {"no-lost-write", "retries-once"},
+          "no 'set' or 'append' statement");
+  require(any_succeeded(run.set, is_any) || any_succeeded(run.appended, is_any), {"no-lost-write"},
+          "no addition was acknowledged");
+  require(any_succeeded(run.set, is_repeated) || any_succeeded(run.appended, is_repeated), {"retries-once"},
+          "no acknowledged request was repeated");
+  require(members > 1, {"equal-logs", "equal-states", "equal-trees"},
+          "fewer than two members were read back");
+  require(members > 0, {"no-secret", "no-leftovers"}, "no member was read back");
+  require(!run.acknowledged.empty(), {"one-writer"},
+          "no write of 'workload', 'set' or 'append' was acknowledged");
+  require(!run.terms.empty(), {"one-leader", "never-moved"}, "no log names a leader");
+  require(any_succeeded(run.files, [](const file_operation& op) { return op.kind == file_op::put; }),
+          {"no-lost-file", "equal-trees", "no-leftovers", "whole-files"}, "no upload was acknowledged");
+  require(
+      any_succeeded(run.files,
+                    [](const file_operation& op) { return op.kind == file_op::get && !op.digest.empty(); }),
+      {"right-bytes"}, "no download succeeded");
+  require(count_faults(run).contains("power-cut"), {"whole-files"}, "no power cut took effect");
+  require(
+      std::ranges::any_of(run.address.samples, [](const holder_sample& one) { return !one.holders.empty(); }),
+      {"one-holder"}, "no member held the virtual IP");
+  require(std::ranges::any_of(run.address.health, [](const auto& one) { return one.majority; }),
+          {"no-holder", "address-gap"}, "no majority was healthy");
+  require(std::ranges::any_of(run.administration, &admin_operation::succeeded), {"really-done"},
+          "no command succeeded");
+  require(run.status.samples > 0, {"true-status"}, "no report was compared");
+  require(!verdict.failovers.empty(), {"failover"}, "no fault struck the active member");
+  require(!run.ticks.empty(), {"no-failed-request"}, "no request was sent");
+}
 
 std::vector<fenced_part> fenced_parts(const run_record& run) {
   std::vector<fenced_part> out;
@@ -101,10 +176,7 @@ std::vector<skipped_check> skipped_checks(const scenario& what, const run_record
       out.push_back({checks, std::move(reason)});
   };
   skip_unfenced(run, out);
-  skip_if(what.workload.clients == 0, "linearizable",
-          "no 'workload' statement, so only the final read is checked");
-  skip_if(what.set.clients + what.append.clients == 0, "no-lost-write, retries-once",
-          "no 'set' or 'append' statement");
+  skip_absent_faults(what, run, out);
   skip_if(run.single_copies > 0, "no-lost-write",
           fmt::format("{} writes that were acknowledged with one copy", run.single_copies));
   skip_if(!run.true_clocks, "one-writer",
@@ -117,7 +189,6 @@ std::vector<skipped_check> skipped_checks(const scenario& what, const run_record
   skip_if(what.etcd.clients == 0, "etcd-serializable, etcd-leases, etcd-watches", "no 'etcd' statement");
   skip_if(what.admin.clients == 0, "no-500, really-done", "no 'admin' statement");
   const auto& status = run.status;
-  skip_if(status.samples == 0, "true-status", "no report was compared");
   skip_if(what.admin.clients > 0, "true-status", "while administrators change the cluster");
   skip_if(status.samples > 0 && status.checked_phases < status.phases, "true-status",
           fmt::format("after {} of {} steps, because the next followed too soon",

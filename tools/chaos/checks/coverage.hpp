@@ -19,4 +19,10 @@ struct fenced_part {
 [[nodiscard]] std::vector<skipped_check> skipped_checks(const scenario& what, const run_record& run,
                                                         time_bounds times);
 
+/// Sets check_result::lacks where the run gave a checker nothing that it could have found wrong. `members`: how many were read back.
+void mark_inconclusive(judged& verdict, const scenario& what, const run_record& run, std::size_t members);
+
+/// By fault_name(), of those that took effect.
+[[nodiscard]] std::map<std::string, std::size_t> count_faults(const run_record& run);
+
 } // namespace holdfast::chaos

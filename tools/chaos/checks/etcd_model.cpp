@@ -1,5 +1,7 @@
 #include "tools/chaos/checks/etcd_model.hpp"
 
+#include "tools/chaos/checks/instant.hpp"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -150,7 +152,7 @@ std::string describe(const std::vector<etcd_result>& results) {
 
 std::string describe(const etcd_call& call) {
   constexpr std::array outcomes{"ok", "refused", "unknown"};
-  return fmt::format("[{} us, {} us] {}{} ({})", call.called / 1000, call.returned / 1000,
+  return fmt::format("[{}, {}] {}{} ({})", precise_instant(call.called), precise_instant(call.returned),
                      outcomes.at(static_cast<std::size_t>(call.outcome)),
                      call.ok() ? fmt::format(" at revision {}", call.revision) : "", call.note);
 }

@@ -1,5 +1,7 @@
 #include "tools/chaos/checks/files.hpp"
 
+#include "tools/chaos/checks/instant.hpp"
+
 #include <set>
 
 namespace holdfast::chaos {
@@ -28,6 +30,7 @@ std::string shown(const std::string& digest) {
 /// What a path may hold.
 struct possible {
   std::string last;           ///< acknowledged
+  std::int64_t written = 0;   ///< when that one was sent
   std::set<std::string> late; ///< of operations whose outcome nobody knows
   [[nodiscard]] bool holds(const std::string& digest) const {
     return digest == last || late.contains(digest);
@@ -54,10 +57,11 @@ std::vector<std::string> check_lost_files(const std::vector<file_operation>& mad
     const std::string left = one.kind == file_op::put ? one.digest : "";
     if (one.kind == file_op::get) {
       if (one.outcome == op_outcome::ok && !path.holds(one.digest))
-        out.add("a read of " + one.path + " saw " + shown(one.digest) + " and not " + shown(path.last) +
+        out.add("a read of " + one.path + " at " + instant(one.called) + " saw " + shown(one.digest) + " and not " + shown(path.last) +
                 " (" + one.note + ")");
     } else if (one.outcome == op_outcome::ok) {
       path.last = left;
+      path.written = one.called;
     } else if (one.outcome == op_outcome::unknown) {
       path.late.insert(left);
     }
@@ -66,7 +70,8 @@ std::vector<std::string> check_lost_files(const std::vector<file_operation>& mad
     for (const auto& [path, may] : now) {
       const auto served = digest_of(member.served, path);
       if (!may.holds(served))
-        out.add(name_of(member) + " serves " + shown(served) + " as " + path + " and not " + shown(may.last));
+        out.add(name_of(member) + " serves " + shown(served) + " as " + path + " and not " + shown(may.last) +
+                ", sent at " + instant(may.written));
     }
   }
   return out.take();
@@ -76,7 +81,7 @@ std::vector<std::string> check_right_bytes(const std::vector<file_operation>& ma
   findings out;
   for (const auto& one : made) {
     if (one.kind == file_op::get && one.outcome == op_outcome::ok && one.digest != one.told)
-      out.add("a download of " + one.path + " gave " + shown(one.digest) + " and called it " +
+      out.add("a download of " + one.path + " at " + instant(one.called) + " gave " + shown(one.digest) + " and called it " +
               shown(one.told) + " (" + one.note + ")");
   }
   return out.take();

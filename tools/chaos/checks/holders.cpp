@@ -1,5 +1,7 @@
 #include "tools/chaos/checks/holders.hpp"
 
+#include "tools/chaos/checks/instant.hpp"
+
 #include <algorithm>
 
 namespace holdfast::chaos {
@@ -35,10 +37,6 @@ std::vector<holder_sample> samples_but(const holder_record& of,
   return out;
 }
 
-std::string at_ms(std::int64_t at) {
-  return "at " + std::to_string(at / one_ms) + " ms ";
-}
-
 } // namespace
 
 std::vector<holder_spell> spells_of(const std::vector<holder_sample>& samples) {
@@ -57,7 +55,7 @@ std::vector<std::string> check_one_holder(const holder_record& of) {
   for (const auto& spell : spells_of(samples_but(of, left_behind))) {
     if (spell.holders.size() < 2 || out.size() == most_violations)
       continue;
-    auto text = at_ms(spell.from) + "the virtual IP is on members";
+    auto text = "at " + instant(spell.from) + " the virtual IP is on members";
     for (const auto member : spell.holders)
       text += " " + std::to_string(member);
     out.push_back(text + ", for " + std::to_string((spell.until - spell.from) / one_ms) + " ms");
@@ -85,7 +83,7 @@ std::vector<std::string> check_address_gaps(const holder_record& of, std::int64_
   std::vector<std::string> out;
   for (const auto& one : address_gaps(of)) {
     if (one.length > longest && out.size() < most_violations)
-      out.push_back("from " + std::to_string(one.at / one_ms) + " ms on no member held the virtual IP for " +
+      out.push_back("from " + instant(one.at) + " on no member held the virtual IP for " +
                     std::to_string(one.length / one_ms) + " ms although a majority was healthy");
   }
   return out;
@@ -97,7 +95,7 @@ std::vector<std::string> check_watched(const std::vector<holder_sample>& samples
   auto last = from;
   const auto look = [&](std::int64_t at) {
     if (at - last > longest_gap && out.size() < most_violations)
-      out.push_back(at_ms(last) + "the virtual IP was not monitored for " +
+      out.push_back("at " + instant(last) + " the virtual IP was not monitored for " +
                     std::to_string((at - last) / one_ms) + " ms");
     last = std::max(last, at);
   };

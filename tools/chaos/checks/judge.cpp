@@ -2,6 +2,7 @@
 
 #include "tools/chaos/checks/coverage.hpp"
 #include "tools/chaos/checks/etcd_checks.hpp"
+#include "tools/chaos/checks/instant.hpp"
 #include "tools/chaos/checks/linearizability.hpp"
 #include "tools/chaos/checks/secrets.hpp"
 #include "tools/chaos/client/api_password.hpp"
@@ -31,10 +32,6 @@ void append(std::vector<std::string>& to, const std::vector<std::string>& more) 
   to.insert(to.end(), more.begin(), more.end());
 }
 
-check_result finish(std::string name, std::string summary, std::vector<std::string> details) {
-  return {std::move(name), details.empty(), std::move(summary), std::move(details)};
-}
-
 check_result judge_registers(const std::vector<fenced_part>& parts) {
   linearizability_result found;
   for (auto part = parts.begin(); part != parts.end() && found.what == verdict::linearizable; ++part) {
@@ -52,6 +49,7 @@ check_result judge_registers(const std::vector<fenced_part>& parts) {
     std::istringstream lines(found.explanation);
     for (std::string line; std::getline(lines, line);)
       out.details.push_back(line);
+    out.at = out.details.empty() ? std::nullopt : instant_in(out.details.back()); // the others only lead up to it
   }
   return out;
 }
@@ -141,7 +139,7 @@ check_result judge_writers(const run_record& run, const std::vector<fenced_part>
     if (const auto overlap = longest_overlap(part.roles); overlap.length > 0)
       details.push_back("members " + std::to_string(overlap.first) + " and " + std::to_string(overlap.second) +
                         " both reported being active for " + std::to_string(overlap.length / 1'000'000) +
-                        " ms");
+                        " ms from " + instant(overlap.at));
   }
   return finish("one-writer",
                 std::to_string(writes) + " acknowledged writes under " + std::to_string(run.terms.size()) +
@@ -210,6 +208,7 @@ void judge_etcd(const etcd_history& all, bool must_fail, std::vector<check_resul
     if (!must_fail)
       append(found.violations, found.missing);
     out.push_back(finish(name, std::move(found.summary), std::move(found.violations)));
+    out.back().lacks = found.missing.empty() ? "" : found.missing.front();
   };
   const auto replay = check_etcd_serializable(all);
   add("etcd-serializable", replay.findings);
@@ -287,7 +286,7 @@ check_result judge_expectation(const expectation& one, const run_record& run,
   std::int64_t longest = 0;
   for (const auto& each : all) {
     if (!each.took || *each.took > one.time.count() * 1'000'000)
-      details.push_back("after '" + each.after + "': " +
+      details.push_back("after '" + each.after + "' at " + instant(each.at) + ": " +
                         (each.took ? std::to_string(*each.took / 1'000'000) + " ms" : "no write any more"));
     longest = std::max(longest, each.took.value_or(0));
   }
@@ -331,6 +330,13 @@ void report_bound(const expectation& one, const run_record& run, judged& out) {
 }
 
 } // namespace
+
+check_result finish(std::string name, std::string summary, std::vector<std::string> violations) {
+  check_result out{std::move(name), violations.empty(), std::move(summary), std::move(violations)};
+  for (auto line = out.details.begin(); line != out.details.end() && !out.at; ++line)
+    out.at = instant_in(*line);
+  return out;
+}
 
 std::vector<std::string> compare_folders(const std::vector<fs::path>& folders) {
   std::vector<std::string> out;
@@ -415,6 +421,7 @@ judged judge(const scenario& what, const run_record& run, const std::vector<memb
     else
       out.checks.push_back(judge_expectation(one, run, out.failovers));
   }
+  mark_inconclusive(out, what, run, members.size());
   if (must_fail.empty()) {
     out.passed =
         std::all_of(out.checks.begin(), out.checks.end(), [](const auto& one) { return one.passed; });

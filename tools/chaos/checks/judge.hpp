@@ -30,7 +30,14 @@ struct check_result {
   bool passed = true;
   std::string summary;              ///< one line
   std::vector<std::string> details; ///< violations, one line each
+  std::optional<std::int64_t> at{}; ///< the moment of the first violation that has one
+  std::string lacks{};              ///< why it saw too little to call the run good
+
+  [[nodiscard]] bool is_inconclusive() const { return passed && !lacks.empty(); }
 };
+
+/// It has passed if there is no violation.
+[[nodiscard]] check_result finish(std::string name, std::string summary, std::vector<std::string> violations);
 
 /// Whether a missed time bound fails the run, or is reported and fails it only at `hang_deadline`.
 enum class time_bounds : std::uint8_t { enforced, reported };

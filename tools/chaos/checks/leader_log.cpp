@@ -74,4 +74,26 @@ std::vector<leadership> leaderships(std::string_view log) {
   return out;
 }
 
+void note_finding(std::vector<logged_finding>& record, unsigned reporter, std::string_view line, std::int64_t at) {
+  const auto event = word_after(line, " event=");
+  if (!event.starts_with("finding_"))
+    return;
+  logged_finding found{reporter, word_after(line, " rule="), word_after(line, " member="), at};
+  std::erase(found.subject, '"');
+  for (auto& one : record) {
+    if (one.reporter == reporter && one.rule == found.rule && one.subject == found.subject)
+      one.until = std::min(one.until, at);
+  }
+  // Every run has the default password.
+  if (event == "finding_began" && word_after(line, " severity=") != "note" && found.rule != "default-password")
+    record.push_back(std::move(found));
+}
+
+void end_findings(std::vector<logged_finding>& record, unsigned reporter, std::int64_t at) {
+  for (auto& one : record) {
+    if (one.reporter == reporter)
+      one.until = std::min(one.until, at);
+  }
+}
+
 } // namespace holdfast::chaos

@@ -1,5 +1,7 @@
 #include "tools/chaos/checks/linearizability.hpp"
 
+#include "tools/chaos/checks/instant.hpp"
+
 #include <algorithm>
 #include <map>
 #include <set>
@@ -248,8 +250,8 @@ std::string describe(const operation& op) {
   static constexpr const char* kinds[] = {"put", "conditional put", "get", "remove"};
   static constexpr const char* outcomes[] = {"ok", "refused", "unknown"};
   std::string text = "client " + std::to_string(op.client) + " key " + std::to_string(op.key) + " [" +
-                     std::to_string(op.called / 1000) + " us, " +
-                     (op.returned == never ? "never" : std::to_string(op.returned / 1000) + " us") + "] " +
+                     precise_instant(op.called) + ", " +
+                     (op.returned == never ? "never" : precise_instant(op.returned)) + "] " +
                      kinds[static_cast<int>(op.kind)];
   if (op.kind == op_kind::conditional_put)
     text += " if " + std::to_string(op.expected) + " then";

@@ -27,13 +27,11 @@ void drop_terms_before_load(unsigned first_active, run_record& record) {
 } // namespace
 
 void read_terms(cluster& from, unsigned first_active, run_record& record) {
-  const auto wall = std::chrono::system_clock::now().time_since_epoch();
-  const auto ahead = std::chrono::duration_cast<std::chrono::nanoseconds>(wall).count() - now_ns();
   for (const auto& one : from.members()) {
     std::ostringstream log;
     log << std::ifstream(one->log, std::ios::binary).rdbuf();
     for (const auto& led : leaderships(log.str()))
-      record.terms.push_back({led.unix_ns - ahead, one->number, led.term, led.cluster});
+      record.terms.push_back({led.unix_ns - record.unix_ns_at_zero, one->number, led.term, led.cluster});
   }
   std::ranges::sort(record.terms, {}, &term_start::at);
   if (record.true_clocks)

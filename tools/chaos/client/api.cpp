@@ -1,5 +1,7 @@
 #include "tools/chaos/client/api.hpp"
 
+#include "tools/chaos/cluster/json_edit.hpp"
+
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/this_coro.hpp>
@@ -12,6 +14,7 @@ namespace {
 /// rocketskates and the password a fresh node has.
 constexpr const char* authorization = "Basic cm9ja2V0c2thdGVzOnIwY2tldHNrOHRz";
 constexpr std::size_t most_body = std::size_t{256} << 20;
+std::int64_t run_clock_origin = 0;
 
 net::http_client_options pool_options() {
   net::http_client_options out;
@@ -23,8 +26,11 @@ net::http_client_options pool_options() {
 } // namespace
 
 std::string api_answer::text() const {
-  constexpr std::size_t shown = 300;
-  return seen.answered ? std::to_string(seen.status) + " " + body.substr(0, shown) : trouble;
+  constexpr std::size_t shown = 600;
+  if (!seen.answered)
+    return trouble;
+  const auto reasons = ok() ? std::nullopt : member_of(body, "Messages");
+  return std::to_string(seen.status) + " " + reasons.value_or(body).substr(0, shown);
 }
 
 api::api(asio::any_io_executor executor) : client_(std::move(executor), pool_options()) {}
@@ -57,10 +63,16 @@ asio::awaitable<api_answer> api::call(place_of_api where, api_call what) {
   co_return out;
 }
 
+std::int64_t to_run_clock(std::int64_t steady_ns) {
+  return steady_ns - run_clock_origin;
+}
+
 std::int64_t now_ns() {
-  return std::chrono::duration_cast<std::chrono::nanoseconds>(
-             std::chrono::steady_clock::now().time_since_epoch())
-      .count();
+  return to_run_clock(std::chrono::steady_clock::now().time_since_epoch() / std::chrono::nanoseconds{1});
+}
+
+void start_run_clock() {
+  run_clock_origin += now_ns();
 }
 
 asio::awaitable<void> sleep_for(std::chrono::nanoseconds time) {

@@ -38,7 +38,7 @@ struct api_answer {
   std::string trouble; ///< transport error, for people
   bool failed = false; ///< not served although the member asked was there
   [[nodiscard]] bool ok() const { return seen.answered && http_status::is_success(seen.status); }
-  /// Status and the start of the body, or the transport's trouble.
+  /// Status and the messages of an error or the start of the body, or the transport's trouble.
   [[nodiscard]] std::string text() const;
 };
 
@@ -55,8 +55,12 @@ private:
   net::http_client client_;
 };
 
-/// Nanoseconds of the steady clock.
+/// Nanoseconds of the steady clock, counted from start_run_clock() once that was called.
 [[nodiscard]] std::int64_t now_ns();
+/// Call it once, before anything is recorded and while no deadline is pending.
+void start_run_clock();
+/// For a reading of the steady clock itself.
+[[nodiscard]] std::int64_t to_run_clock(std::int64_t steady_ns);
 [[nodiscard]] asio::awaitable<void> sleep_for(std::chrono::nanoseconds time);
 
 } // namespace holdfast::chaos

@@ -251,6 +251,7 @@ void cluster::start(member& one, bool without_disk) {
   what.network = network_ ? network_->space(one.number) : -1;
   one.answered = false;
   one.weak = false;
+  one.sync_delay = {};
   one.paused = false;
   one.leaving = false;
   ++one.starts;

@@ -56,7 +56,7 @@ struct member {
   std::vector<std::string> crashes{};  ///< how its daemon ended when nobody had asked for it
   unsigned clock_jumps = 0;
   milliseconds clock_offset{0};
-  milliseconds sync_delay{0}; ///< of slow-disk, until mend-disk
+  milliseconds sync_delay{0}; ///< of slow-disk, until mend-disk or the next start
 };
 
 /// Adds the last end of its daemon to member::crashes, unless that was an orderly one or a SIGKILL.

@@ -5,6 +5,7 @@
 #include "tools/chaos/cluster/link_faults.hpp"
 
 #include <functional>
+#include <map>
 #include <set>
 #include <utility>
 #include <vector>
@@ -21,23 +22,27 @@ public:
   }
   void lose(unsigned at, unsigned percent) override {
     harmed_.insert(at);
+    loss_[at] = percent;
     by_.lose(at, percent);
     faults_.emplace_back(at, [=, this] { lose(at, percent); });
   }
   void reset(unsigned at) override {
     harmed_.insert(at);
     severed_.insert(at);
+    disconnected_.insert(at);
     by_.reset(at);
     faults_.emplace_back(at, [=, this] { reset(at); });
   }
   void cap(unsigned at, unsigned kbit) override {
     harmed_.insert(at);
+    slowed_.insert(at);
     by_.cap(at, kbit);
     faults_.emplace_back(at, [=, this] { cap(at, kbit); });
   }
   void unplug(unsigned at) override {
     harmed_.insert(at);
     severed_.insert(at);
+    disconnected_.insert(at);
     by_.unplug(at);
     faults_.emplace_back(at, [=, this] { unplug(at); });
   }
@@ -50,6 +55,7 @@ public:
   [[nodiscard]] frame_rule rule(unsigned from) const override { return by_.rule(from); }
   void set_rule(unsigned from, const frame_rule& rule) override {
     harmed_.insert(from);
+    slowed_.insert(from);
     by_.set_rule(from, rule);
     faults_.emplace_back(from, [=, this] { set_rule(from, rule); });
   }
@@ -58,6 +64,9 @@ public:
     blocked_.clear();
     harmed_.clear();
     severed_.clear();
+    disconnected_.clear();
+    slowed_.clear();
+    loss_.clear();
     faults_.clear();
   }
   /// Heals the links between these members, and keeps all other faults.
@@ -81,12 +90,19 @@ public:
   [[nodiscard]] bool harmed(unsigned member) const { return harmed_.contains(member); }
   /// True when that fault stops replication altogether.
   [[nodiscard]] bool severed(unsigned member) const { return severed_.contains(member); }
+  /// True when not even small packets pass.
+  [[nodiscard]] bool disconnected(unsigned member) const { return disconnected_.contains(member); }
+  [[nodiscard]] bool slowed(unsigned member) const { return slowed_.contains(member); }
+  [[nodiscard]] unsigned loss_percent(unsigned member) const { return loss_.contains(member) ? loss_.at(member) : 0; }
 
 private:
   link_faults& by_;
   std::set<std::pair<unsigned, unsigned>> blocked_;
   std::set<unsigned> harmed_;
   std::set<unsigned> severed_;
+  std::set<unsigned> disconnected_;
+  std::set<unsigned> slowed_;
+  std::map<unsigned, unsigned> loss_;
   std::vector<std::pair<unsigned, std::function<void()>>> faults_; ///< of one member each, and how to repeat them
 };
 

@@ -42,6 +42,17 @@ bool ends_process(action_kind what) {
   return std::find(std::begin(all), std::end(all), what) != std::end(all);
 }
 
+/// False if the action would find nothing to act on.
+bool can_affect(const action& what, member& one) {
+  using enum action_kind;
+  static constexpr action_kind on_a_process[] = {kill, term, restart, starve, slow_disk, fail_disk, stall, power_cut, fail_check};
+  if (what.what == pause || what.what == freeze)
+    return one.process.running() && !one.paused;
+  if (what.what == clock)
+    return one.clock_offset != what.time;
+  return std::ranges::count(on_a_process, what.what) == 0 || one.process.running();
+}
+
 /// The new value of member::weak. Nothing when the action neither begins such a harm nor ends one.
 std::optional<bool> weakness_after(const action& what) {
   using enum action_kind;
@@ -329,7 +340,7 @@ asio::awaitable<std::string> nemesis::act_on(const action& what, member& one) {
   co_return why;
 }
 
-asio::awaitable<std::string> nemesis::act(const action& what, std::vector<member*> whom) {
+asio::awaitable<std::string> nemesis::act(const action& what, std::vector<member*> whom, std::vector<unsigned>& affected) {
   using enum action_kind;
   std::string why;
   if (ends_process(what.what)) {
@@ -404,8 +415,10 @@ asio::awaitable<std::string> nemesis::act(const action& what, std::vector<member
       if (auto* host = cluster_.simulated_host(*one); host != nullptr && act_on_simulated_host(what, *host))
         continue;
       const auto failed = co_await act_on(what, *one);
-      if (!failed.empty())
-        why += (why.empty() ? "" : "; ") + std::to_string(one->number) + ": " + failed;
+      if (failed.empty())
+        continue;
+      why += (why.empty() ? "" : "; ") + std::to_string(one->number) + ": " + failed;
+      std::erase(affected, one->number);
     }
   }
   co_return why;
@@ -430,14 +443,25 @@ asio::awaitable<timeline_event> nemesis::perform(action what) {
   }
   event.at = now_ns();
   event.what = to_text(what) + (aimed ? " [" + names(whom) + "]" : "");
+  event.act = what;
+  for (auto* one : whom) {
+    if (can_affect(what, *one))
+      event.affected.push_back(one->number);
+  }
+  const auto blocked_before = cluster_.health().blocked.size();
   try {
     if (aimed && whom.empty() && !may_be_nobody(what.who.kind))
       event.failure = "there is no such member";
     else
-      event.failure = co_await act(what, whom);
+      event.failure = co_await act(what, whom, event.affected);
   } catch (const std::exception& error) {
     event.failure = error.what();
+    event.affected.clear();
   }
+  if (what.what == cut || what.what == block || what.what == isolate || what.what == partition)
+    event.took_effect = cluster_.health().blocked.size() > blocked_before;
+  else
+    event.took_effect = aimed ? !event.affected.empty() : event.failure.empty();
   if (!event.failure.empty())
     event.what += ": " + event.failure;
   co_return event;

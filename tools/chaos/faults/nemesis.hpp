@@ -32,7 +32,8 @@ private:
   /// Those that were removed, as far as they are meant.
   std::vector<member*> removed_ones(target who);
   asio::awaitable<std::string> act_on(const action& what, member& one);
-  asio::awaitable<std::string> act(const action& what, std::vector<member*> whom);
+  /// Takes the members at which it fails out of `affected`.
+  asio::awaitable<std::string> act(const action& what, std::vector<member*> whom, std::vector<unsigned>& affected);
   asio::awaitable<std::string> stop(member& one);
   asio::awaitable<std::string> halt(member& one);
   asio::awaitable<std::string> hand_over(milliseconds patience);

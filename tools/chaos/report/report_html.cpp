@@ -1,8 +1,12 @@
 #include "tools/chaos/report/report.hpp"
 
+#include "tools/chaos/checks/instant.hpp"
+#include "tools/chaos/report/moment.hpp"
+
 #include <algorithm>
 #include <cmath>
 #include <cstdio>
+#include <map>
 
 namespace holdfast::chaos {
 
@@ -42,6 +46,8 @@ public:
     from_ = run.record.load_from;
     for (const auto& tick : run.record.ticks)
       until_ = std::max(until_, tick.returned);
+    for (const auto& check : run.verdict.checks)
+      until_ = std::max(until_, check.at.value_or(0));
     until_ = std::max({until_, run.record.load_until, from_ + 1});
   }
 
@@ -49,7 +55,9 @@ public:
     latency();
     roles();
     terms();
+    intervals();
     faults();
+    violations();
     axis();
     return "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 " + number(left + width + 20) + " " +
            number(bottom_ + 30) + "\" font-family=\"sans-serif\" font-size=\"11\">" + out_ + "</svg>";
@@ -138,9 +146,42 @@ private:
     bottom_ = std::max(bottom_, lowest_ + 4);
   }
 
+  /// One row for each kind of fault or finding, whatever the number of its intervals.
+  void intervals() {
+    std::map<std::string, double> rows;
+    const auto add = [&](const std::string& what, std::int64_t from, std::int64_t until, const char* colour) {
+      if (from > until_)
+        return;
+      const auto [row, is_new] = rows.emplace(what, bottom_);
+      out_ += "<rect x=\"" + number(x(from)) + "\" y=\"" + number(row->second + 3) + "\" width=\"" +
+              number(std::max(1.0, x(until) - x(from))) + "\" height=\"12\" fill-opacity=\"0.4\" fill=\"" + colour + "\"/>";
+      if (is_new) {
+        text(10, bottom_ + 13, what);
+        bottom_ += 14;
+      }
+    };
+    for (const auto& one : run_.record.faults)
+      add(to_text(one), one.from, one.until, "#8c564b");
+    for (const auto& one : run_.record.findings)
+      add(to_text(one) + " (at member " + std::to_string(one.reporter) + ")", one.from, one.until, "#e6c200");
+  }
+
+  void violations() {
+    for (const auto& check : run_.verdict.checks) {
+      if (!check.at)
+        continue;
+      bottom_ += 12;
+      out_ += "<line x1=\"" + number(x(*check.at)) + "\" x2=\"" + number(x(*check.at)) + "\" y1=\"10\" y2=\"" + number(bottom_) +
+              "\" stroke=\"#000\" stroke-width=\"2\"/>";
+      text(std::min(x(*check.at) + 3, width - 150), bottom_, "violation of " + check.name + " at " + instant(*check.at));
+    }
+  }
+
   void faults() {
     double row = bottom_ + 12;
     for (const auto& event : run_.record.events) {
+      if (event.act && !event.took_effect)
+        continue;
       const double at = x(event.at);
       out_ += "<line x1=\"" + number(at) + "\" x2=\"" + number(at) + "\" y1=\"10\" y2=\"" + number(row) +
               "\" stroke=\"" + (event.harms_active ? "#d62728" : "#888") + "\" stroke-dasharray=\"2,3\"/>";
@@ -177,7 +218,8 @@ std::string html_page(const run_outcome& run, const std::string& repeat) {
          "of "
          "unknown outcome (red). Bars: the member that calls itself active (green), one that could not be "
          "asked "
-         "(red). Lines: faults, red when they struck the active member.</p></body></html>\n";
+         "(red). Below them: lasting faults (brown) and the members' findings (yellow). Dashed lines: actions, red when "
+         "they struck the active member. Black lines: violations. Times count from the start of the load.</p></body></html>\n";
 }
 
 } // namespace holdfast::chaos

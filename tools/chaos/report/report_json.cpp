@@ -1,6 +1,8 @@
 #include "tools/chaos/report/report.hpp"
 
 #include "tools/chaos/checks/etcd_model.hpp"
+#include "tools/chaos/report/moment.hpp"
+#include "tools/chaos/scenario/scenario_words.hpp"
 #include "util/json_fields.hpp"
 
 namespace holdfast::chaos {
@@ -70,7 +72,13 @@ std::string json_lines(const run_outcome& run) {
   const auto& record = run.record;
   const auto zero = record.load_from;
   for (const auto& event : record.events)
-    add_line(out, "event", "at_ns", event.at - zero, "what", event.what, "harms_active", event.harms_active);
+    add_line(out, "event", "at_ns", event.at - zero, "what", event.what, "harms_active", event.harms_active,
+             "fault", event.took_effect && event.act ? fault_name(*event.act) : "");
+  const auto end_of = [zero](std::int64_t at) { return at != lasting_fault::open ? std::optional(at - zero) : std::nullopt; };
+  for (const auto& one : record.faults)
+    add_line(out, "fault", "from_ns", one.from - zero, "until_ns", end_of(one.until), "what", to_text(one));
+  for (const auto& one : record.findings)
+    add_line(out, "finding", "from_ns", one.from - zero, "until_ns", end_of(one.until), "member", one.reporter, "what", to_text(one));
   for (const auto& term : record.terms)
     add_line(out, "term", "at_ns", term.at - zero, "what", to_text(term));
   for (const auto& op : record.registers)
@@ -89,6 +97,10 @@ std::string json_lines(const run_outcome& run) {
   add_holders(out, record.address.samples, zero);
   for (const auto& check : run.verdict.checks)
     add_line(out, "check", "name", check.name, "passed", check.passed, "summary", check.summary);
+  for (const auto& check : run.verdict.checks) {
+    if (check.is_inconclusive())
+      add_line(out, "skip", "names", check.name, "reason", check.lacks);
+  }
   for (const auto& one : run.verdict.skipped)
     add_line(out, "skip", "names", one.names, "reason", one.reason);
   add_line(out, "verdict", "scenario", run.what.file, "seed", static_cast<std::int64_t>(run.seed), "passed",

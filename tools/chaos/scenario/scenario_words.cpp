@@ -137,6 +137,16 @@ action_kind find_swarm_action(std::string_view fault) {
   return row ? row->what : add;
 }
 
+std::string_view fault_name(const action& what) {
+  static constexpr action_kind repairs[] = {resume, start, thaw, feed, heal, empty, mend_disk, mend_check};
+  if (std::ranges::count(repairs, what.what) > 0 || (what.what == actor && what.word == "resume") ||
+      (what.what == clock && what.time.count() == 0))
+    return {};
+  if (what.drawn && what.what == clock && std::chrono::abs(what.time) >= std::chrono::hours(1))
+    return "wrong-clock";
+  return what.drawn && (what.what == add || what.what == remove) ? "member" : word_of(what.what).word;
+}
+
 std::span<const std::string_view> admin_commands() {
   return admin_words;
 }

@@ -1,5 +1,7 @@
 #include "tools/chaos/workload/added.hpp"
 
+#include "tools/chaos/checks/instant.hpp"
+
 namespace holdfast::chaos {
 
 std::vector<std::string> check_added(const std::vector<addition>& made,
@@ -19,12 +21,12 @@ std::vector<std::string> check_added(const std::vector<addition>& made,
     if (at != count.end())
       count.erase(at);
     if (times == 0 && one.outcome == op_outcome::ok)
-      say(one.id, "was acknowledged and is lost", one.note);
+      say(one.id, "was acknowledged at " + instant(one.returned) + " and is lost", one.note);
     if (times > 0 && one.outcome == op_outcome::refused)
-      say(one.id, "was refused but is present", one.note);
+      say(one.id, "was refused at " + instant(one.returned) + " but is present", one.note);
     if (times > 1)
       say(one.id,
-          "was added " + std::to_string(times) + " times in " + std::to_string(one.attempts) + " attempts",
+          "was added " + std::to_string(times) + " times in " + std::to_string(one.attempts) + " attempts from " + instant(one.called),
           one.note);
   }
   for (const auto& [id, times] : count)

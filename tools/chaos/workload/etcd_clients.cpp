@@ -93,7 +93,7 @@ asio::awaitable<std::int64_t> etcd_clients::perform(etcd_operation& op, unsigned
   op.results = decode_results(op.request.verb, reply);
   requests_.learn(op);
   history_.operations.push_back(op);
-  if (record_.load_from != 0 && record_.load_until == 0)
+  if (record_.load_until == 0)
     on_tick_({op.call.called, op.call.returned,
               op.call.ok() ? reports_change(op) : op.request.verb != etcd_verb::get, op.call.outcome,
               op.call.outcome == op_outcome::unknown || reply.code == grpc_code::unavailable});

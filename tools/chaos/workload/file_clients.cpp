@@ -132,8 +132,7 @@ asio::awaitable<api_answer> file_clients::send(client& who, file_operation& op, 
   call.time = patience_;
   op.called = now_ns();
   auto got = co_await cluster_.client().call(cluster_.place(to), std::move(call));
-  op.note = "member " + std::to_string(to.number) + " " +
-            (got.seen.answered ? std::to_string(got.seen.status) : got.trouble);
+  op.note = "member " + std::to_string(to.number) + " " + (got.ok() ? std::to_string(got.seen.status) : got.text());
   co_return got;
 }
 

@@ -40,6 +40,8 @@ asio::awaitable<void> samplers::stop() {
     co_await sleep_for(10ms);
   if (cluster_.watch())
     record_.address.samples = cluster_.watch()->samples();
+  for (auto& sample : record_.address.samples)
+    sample.at = to_run_clock(sample.at);
 }
 
 asio::awaitable<void> samplers::sample_roles() {

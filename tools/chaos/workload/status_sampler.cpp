@@ -1,5 +1,7 @@
 #include "tools/chaos/workload/status_sampler.hpp"
 
+#include "tools/chaos/checks/instant.hpp"
+
 #include <boost/asio/co_spawn.hpp>
 #include <sys/wait.h>
 
@@ -79,7 +81,8 @@ void status_sampler::judge(const status_sample& sample) {
     untrue_since_ns_ = now_ns();
   if (untrue_samples_ < 3 || now_ns() - untrue_since_ns_ < 8s / 1ns)
     return;
-  record_.violations.push_back("after '" + phase_name_ + "': " + defect + "\n" + sample.output);
+  record_.violations.push_back("at " + instant(now_ns()) + ", after '" + phase_name_ + "': " + defect + "\n" +
+                               sample.output);
   note_checked();
   due_ns_.reset();
 }

@@ -1,13 +1,15 @@
 // What happened in a run, in order: faults, roles, latencies. It is filled while the run lasts. The checkers
-// and the reports read it. Values only; times are nanoseconds of the run's steady clock.
+// and the reports read it. Values only; times are nanoseconds of now_ns().
 #pragma once
 
 #include "tools/chaos/checks/administration.hpp"
 #include "tools/chaos/checks/files.hpp"
 #include "tools/chaos/checks/holders.hpp"
+#include "tools/chaos/checks/leader_log.hpp"
 #include "tools/chaos/checks/status_report.hpp"
 #include "tools/chaos/client/etcd_history.hpp"
 #include "tools/chaos/client/history.hpp"
+#include "tools/chaos/faults/fault_record.hpp"
 #include "tools/chaos/workload/added.hpp"
 #include "tools/chaos/workload/writers.hpp"
 
@@ -23,6 +25,9 @@ struct timeline_event {
   std::string what;
   bool harms_active = false; ///< may take the active away
   std::string failure{};     ///< why it could not be done
+  std::optional<action> act{};
+  std::vector<unsigned> affected{}; ///< members that were the target and could be harmed so
+  bool took_effect = false;
 };
 
 /// One member's answer to "are you the active one?".
@@ -79,6 +84,9 @@ struct run_record {
   std::vector<std::string> internal_errors; ///< responses with the status 500
   etcd_history etcd;
   std::optional<liveness_record> liveness;
+  std::int64_t unix_ns_at_zero = 0; ///< the wall clock when now_ns() was 0
+  std::vector<lasting_fault> faults;
+  std::vector<logged_finding> findings;
   std::size_t single_copies = 0; ///< additions that a node of a pair acknowledged alone
 };
 

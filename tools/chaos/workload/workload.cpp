@@ -1,5 +1,6 @@
 #include "tools/chaos/workload/workload.hpp"
 
+#include "tools/chaos/checks/instant.hpp"
 #include "tools/chaos/cluster/json_edit.hpp"
 #include "util/http_status.hpp"
 
@@ -55,8 +56,9 @@ const char* register_list(const workload_spec& mix) {
   return mix.kv ? key_list_target : "/api/v3/profiles";
 }
 
-std::string note_of(unsigned member, const api_answer& got) {
-  return "member " + std::to_string(member) + " " + got.text().substr(0, 80);
+/// The body of a success would only repeat the request.
+std::string note_of(const api_answer& got) {
+  return got.ok() ? std::to_string(got.seen.status) : got.text();
 }
 
 } // namespace
@@ -150,7 +152,7 @@ asio::awaitable<api_answer> workload::send(client& who, api_call what) {
     if (writes && got.ok())
       note_writer({called, now_ns(), 0}, got.answered_by);
     got.failed = !got.seen.answered || http_status::is_server_error(got.seen.status);
-    got.trouble = "virtual address " + got.text().substr(0, 80);
+    got.trouble = "virtual address " + note_of(got);
     if (!got.seen.answered)
       co_await sleep_for(5ms);
     co_return got;
@@ -164,7 +166,7 @@ asio::awaitable<api_answer> workload::send(client& who, api_call what) {
   auto got = co_await cluster_.client().call(cluster_.place(to), std::move(what));
   if (writes && got.ok())
     note_writer({called, now_ns(), to.number}, got.answered_by);
-  got.trouble = note_of(to.number, got);
+  got.trouble = "member " + std::to_string(to.number) + " " + note_of(got);
   const bool served = got.seen.answered && !http_status::is_server_error(got.seen.status);
   // A member that refuses connections is not there (any more, or not yet). A request that a member took must
   // be answered, also by one that leaves in order.
@@ -172,7 +174,7 @@ asio::awaitable<api_answer> workload::send(client& who, api_call what) {
   got.failed = !served && (got.seen.answered || owes);
   constexpr std::size_t most = 20;
   if (got.failed && record_.failures.size() < most)
-    record_.failures.push_back(got.trouble);
+    record_.failures.push_back("at " + instant(called) + ": " + got.trouble);
   if (!served && !stray) {
     move_on(who);
     co_await sleep_for(5ms);

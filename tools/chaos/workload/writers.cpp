@@ -1,5 +1,7 @@
 #include "tools/chaos/workload/writers.hpp"
 
+#include "tools/chaos/checks/instant.hpp"
+
 #include <algorithm>
 #include <limits>
 #include <map>
@@ -18,10 +20,6 @@ std::uint64_t lowest_term(const std::vector<term_start>& led, std::uint64_t boun
       best = one.term;
   }
   return best;
-}
-
-std::string in_ms(std::int64_t at) {
-  return std::to_string(at / 1'000'000);
 }
 
 } // namespace
@@ -60,11 +58,11 @@ std::vector<std::string> check_writers(std::vector<acknowledgement> all,
       answered.push({one.returned, one.member, term});
     else if (out.size() < most)
       out.push_back("member " + std::to_string(one.member) + " acknowledged a write called at " +
-                    in_ms(one.called) + " ms" +
+                    instant(one.called) +
                     (bound.term == 0 ? std::string(" and never led")
                                      : " although member " + std::to_string(bound.member) +
                                            " had acknowledged one in term " + std::to_string(bound.term) +
-                                           " at " + in_ms(bound.returned) + " ms"));
+                                           " at " + instant(bound.returned)));
   }
   return out;
 }
