@@ -377,8 +377,12 @@ private:
     if (leader_ == nullptr || member.health.able.is_faulty(msg::part::log_space) || member.health.consensus.disk_full ||
         lag_is_explained(member))
       return;
+    // A member that reconnected lately has exited since, if its port now turns connections away.
+    const auto link = link_of(*leader_, member.id);
+    const bool has_exited = is_broken(link.quality.condition) && (link.trouble.find("refused") != std::string::npos ||
+                                                                  link.trouble.find("reset by peer") != std::string::npos);
     for (const auto& row : leader_->health.consensus.progress) {
-      const bool runs = row.reconnects || (member.error.empty() && !member.second_hand);
+      const bool runs = (row.reconnects && !has_exited) || (member.error.empty() && !member.second_hand);
       if (row.consensus_id == member.id && row.stalled_ms > 0 && runs)
         add("member-stalled", severity::error, member.id,
             fmt::format(

@@ -133,3 +133,28 @@ TEST_CASE_FIXTURE(link_world, "a member that receives nothing is cut off, and it
   REQUIRE(found.size() == 1);
   CHECK(found.front().what.starts_with("is running, but cut off"));
 }
+
+TEST_CASE_FIXTURE(link_world, "a silent link is down if a third member hears its other end") {
+  faults["bc"] = faults["cb"] = {link_condition::silent};
+  check_all_say("c cannot reach b; a reaches both");
+  faults = {{"ac", {link_condition::silent}}, {"bc", {link_condition::silent}}}; // c hangs
+  for (const auto& found : found_by_doctor())
+    CHECK(found.rule->id != "link-down");
+}
+
+TEST_CASE_FIXTURE(link_world, "a stalled member is not called running once its port refuses connections") {
+  cut("a", "c");
+  cut("b", "c");
+  const auto first_rule = [this](const char* trouble) {
+    auto health = health_of("a", "ab");
+    std::ranges::find(health.links, "c", &msg::link_health::consensus_id)->trouble = trouble;
+    auto& row = health.consensus.progress.emplace_back();
+    row.consensus_id = "c";
+    row.stalled_ms = 9000;
+    row.reconnects = true;
+    return found_in(findings::seen_from(health, {})).front().rule->id;
+  };
+  CHECK(first_rule("the TCP connect timed out") == "member-stalled");
+  CHECK(first_rule("Connection refused") == "member-away");
+  CHECK(first_rule("TLS handshake failed: Connection reset by peer") == "member-away");
+}
