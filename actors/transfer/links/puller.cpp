@@ -103,8 +103,11 @@ void puller::ask_for_holders(instant now) {
   asked_ = now;
   auto ids = plan_.without_holder(most_frame_blobs);
   std::unordered_map<msg::blob_id, instant> since;
-  for (const auto& id : ids)
-    since[id] = without_holder_.contains(id) ? without_holder_[id] : now;
+  for (const auto& id : ids) {
+    // The others claim small content only once they have synced it, and until then the log has it.
+    if (!facts_.view || !facts_.view->get(msg::bodies_prefix, to_string(id)))
+      since[id] = without_holder_.contains(id) ? without_holder_[id] : now;
+  }
   without_holder_ = std::move(since);
   if (!facts_.setup->alone)
     count_lost();
