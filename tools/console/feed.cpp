@@ -106,8 +106,8 @@ void feed::take(const socket_event& event) {
         event.status == http_status::unauthorized || event.status == http_status::forbidden;
     if (from == &relay_)
       return lose_relay(why, refuses_user);
-    if (findings::reports_expired_token(why) && options_.log_in_at && !std::exchange(from->logged_in, true) &&
-        options_.log_in_at(from->to)) {
+    if (findings::reports_expired_token(why) && options_.log_in_at && !std::exchange(from->logged_in, true)) {
+      options_.log_in_at(from->to); // it changes nothing if the login at another member has just given the same token
       sockets_.close(from->socket);
       return dial(*from, true);
     }

@@ -5,6 +5,7 @@ Requirements: C-23.
 import contextlib
 import itertools
 import json
+import shutil
 
 import pytest
 
@@ -135,3 +136,16 @@ def test_cluster_down_everywhere(cluster, cli):
         found = doctor(cli, others[0])
         expect({rule for rule, _ in found} == {"actor-suspended", "shared-fault"}, found)
         expect(active.client().call("GET", "system/vip")["ConsensusID"] == own_id(active), "system/vip")
+
+
+def test_a_wiped_host_is_not_the_member(place, cli):
+    """It responds at the member's address, and accepts the same password."""
+    cluster = Cluster(place).form()
+    asked, wiped = cluster.active(), passives(cluster)[0]
+    name = f"server-{cluster.nodes.index(wiped) + 1}"
+    wiped.kill()
+    shutil.rmtree(wiped.root)
+    wiped.start()
+    report = json.loads(cli.run(asked, "--insecure", "--no-token", "-F", "json", "ha", "doctor")[1])
+    away = [(row["Name"], row["What"]) for row in report["Findings"] if row["Rule"] == "member-away"]
+    expect(len(away) == 1 and away[0][0] == name and "is running" not in away[0][1], f"{report['Findings']}")

@@ -49,6 +49,8 @@ examined_member visit(context& c, const value& peer) {
     const auto answered = msg::wall_ms();
     if (!health.IsObject())
       throw failure{"its response is not a health report"};
+    if (const auto id = text(health, "ConsensusID"); !id.empty() && id != out.id) // as on a host that was wiped
+      throw failure{"another node responds at its address"};
     json::read_value(health, out.health);
     json::read_value(health, out.settings);
     out.answer_ms = answered - asked;
