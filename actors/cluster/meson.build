@@ -19,3 +19,4 @@ cluster_sources = files('cluster.cpp', 'cluster_actor.cpp', 'commands/command_qu
   'upkeep/member_records.cpp', 'upkeep/start_comparison.cpp', 'upkeep/state_repair.cpp', 'upkeep/trust_watch.cpp',
   'upkeep/upkeep.cpp', 'upkeep/vote_rules.cpp', 'vip_calls.cpp')
 cluster_needs = [protocol_dep]
+cluster_faulty_sources = files('operation/plantable.cpp')

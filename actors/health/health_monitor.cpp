@@ -1,5 +1,6 @@
 #include "actors/health/health_monitor.hpp"
 
+#include "actors/health/plantable.hpp"
 #include "actors/protocol/standby_json.hpp"
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/inspection/actor_state.hpp"
@@ -211,7 +212,7 @@ void health_monitor::judge(findings::hold_times holds) {
   auto pair = pair_ ? protocol::report_of(*pair_) : msg::pair_report{.paired = config_.source.is_paired()};
   const auto members = findings::seen_from(std::move(whole), std::move(pair));
   const auto now_ms = msg::wall_ms();
-  auto holding = findings::examine(members, static_cast<std::uint64_t>(now_ms / 1000));
+  auto holding = reported_findings(findings::examine(members, static_cast<std::uint64_t>(now_ms / 1000)), members);
   for (const auto& told : record_.book.note(std::move(holding), members, looked_, now_ms, holds))
     note_in_journal(told);
 }

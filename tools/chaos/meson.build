@@ -6,6 +6,8 @@ chaos_pure_lib = static_library('holdfast_chaos_pure',
   'checks/etcd_leases.cpp', 'checks/etcd_model.cpp', 'checks/etcd_serializability.cpp', 'checks/etcd_watches.cpp',
   'client/etcd_json.cpp', 'workload/etcd_requests.cpp', 'checks/coverage.cpp', 'scenario/scenario_rules.cpp',
   'checks/instant.cpp', 'faults/fault_record.cpp', 'report/moment.cpp',
+  'diagnosis/diagnosis_verdict.cpp', 'diagnosis/fault_view.cpp', 'diagnosis/member_report.cpp', 'diagnosis/remedies.cpp',
+  'diagnosis/report_checks.cpp',
   include_directories: root_inc, dependencies: util_dep)
 chaos_check_dep = declare_dependency(link_with: chaos_pure_lib, include_directories: root_inc, dependencies: util_dep)
 # What looks at processes and namespaces of this host without Asio, so that it is tested alone.
@@ -18,12 +20,13 @@ chaos_exe = executable('holdfast-chaos',
   'simulation/fingerprint.cpp', 'simulation/sandbox.cpp', 'simulation/scheduler.cpp', 'workload/admin_commands.cpp',
   'workload/administrators.cpp', 'checks/logged_terms.cpp', 'client/etcd_gateway.cpp', 'workload/etcd_clients.cpp',
   'faults/healing.cpp', 'workload/liveness.cpp', 'checks/final_state.cpp', 'cluster/conditions.cpp', 'faults/fault_monitor.cpp',
+  'cluster/cli_call.cpp', 'diagnosis/report_sampler.cpp', 'diagnosis/service_probe.cpp', 'diagnosis/trusting_admins.cpp',
   dependencies: [chaos_check_dep, chaos_host_dep, net_dep], install: true,
   override_options: optimized ? ['optimization=1'] : []) # it waits for the members
 if get_option('unsafe_faults')
   # The linker takes these files' symbols from here and leaves the sound ones in their libraries.
   holdfastd_unsafe_exe = executable('holdfastd-unsafe',
-    api_faulty_sources, etcd_faulty_sources,
+    api_faulty_sources, cluster_faulty_sources, etcd_faulty_sources, health_faulty_sources,
     raft_faulty_sources, replay_faulty_sources, transfer_faulty_sources, vip_faulty_sources, wal_faulty_sources,
     '../holdfastd/start/recording_switch.cpp',
     objects: holdfastd_exe.extract_all_objects(recursive: false),
@@ -35,7 +38,7 @@ clock_shift = shared_module('clock_shift', 'cluster/clock_shift.cpp', name_prefi
 # Preloaded into every process of a simulation; holdfast-chaos looks for it beside itself. Its constructor must run first.
 simulation_lib = shared_module('simulation', 'simulation/preload/clocks.cpp', 'simulation/preload/current_thread.cpp',
   'simulation/preload/descriptors.cpp', 'simulation/preload/files.cpp', 'simulation/preload/processes.cpp',
-  'simulation/preload/sockets.cpp', 'simulation/preload/threads.cpp', 'simulation/scheduler.cpp',
+  'simulation/preload/sockets.cpp', 'simulation/preload/tcp_counters.cpp', 'simulation/preload/threads.cpp', 'simulation/scheduler.cpp',
   name_prefix: '', include_directories: root_inc, override_options: 'optimization=2',
   cpp_args: ['-fno-sanitize=all', '-U_FORTIFY_SOURCE', '-fno-threadsafe-statics', '-fvisibility-inlines-hidden', '-fno-semantic-interposition'],
   link_args: ['-fno-sanitize=all', '-Wl,-z,initfirst', '-Wl,-z,now'])

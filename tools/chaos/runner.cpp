@@ -5,6 +5,7 @@
 #include "tools/chaos/checks/instant.hpp"
 #include "tools/chaos/checks/logged_terms.hpp"
 #include "tools/chaos/cluster/conditions.hpp"
+#include "tools/chaos/diagnosis/trusting_admins.hpp"
 #include "tools/chaos/faults/fault_monitor.hpp"
 #include "tools/chaos/faults/nemesis.hpp"
 #include "tools/chaos/report/inspections.hpp"
@@ -49,6 +50,7 @@ cluster_config config_of(const scenario& what, const run_options& options) {
   out.fronts = acts(what.steps, [](action_kind one) { return one == action_kind::unplug_api; });
   out.health_checks = acts(what.steps, [](action_kind one) { return one == action_kind::fail_check; });
   out.seed = options.seed;
+  out.cli = options.cli;
   return out;
 }
 
@@ -69,6 +71,8 @@ public:
         samplers_(cluster_, out.record, [this](unsigned active) { workload_.hint(active); }),
         status_(cluster_, out.record.status, meant_to_break() ? "" : options.cli, options.folder),
         admins_(cluster_, what, out.record, options.seed, [this](const std::string& text) { say(text); }),
+        reports_(cluster_, monitor_, out.record),
+        trusting_(cluster_, what.trusting, out.record, monitor_, reports_, [this](const std::string& text) { say(text); }),
         final_(cluster_, what, meant_to_break(), troubles_) {}
 
   asio::awaitable<void> run() {
@@ -102,9 +106,16 @@ private:
     check_status_after("start");
     file_clients_.start(io_.get_executor());
     admins_.start(io_.get_executor());
+    trusting_.start(io_.get_executor());
+    if (what_.admin.clients == 0) // otherwise the runner does not know who is a member
+      reports_.start(io_.get_executor());
     for (const auto& one : make_plan(what_, options_.seed))
       co_await carry_out(one);
     admins_.stop();
+    co_await trusting_.stop();
+    if (enforces_reports(what_))
+      co_await reports_.await_decision();
+    co_await reports_.stop();
     expect_success(!meant_to_break());
     const bool checks_progress = reports_times() && !meant_to_break();
     if (checks_progress)
@@ -117,6 +128,8 @@ private:
     co_await nemesis_.recover();
     monitor_.note_healed(cluster_.enrolled());
     if (auto unsettled = co_await admins_.finish(); !unsettled.empty())
+      troubles_.push_back(std::move(unsettled));
+    if (auto unsettled = co_await trusting_.finish(); !unsettled.empty())
       troubles_.push_back(std::move(unsettled));
     if (checks_progress && what_.cluster.virtual_ip)
       co_await wait_at_end(condition_kind::address, 0);
@@ -148,7 +161,7 @@ private:
 
   /// While administrators change the membership, the true failure tolerance is not known.
   void check_status_after(const std::string& event) {
-    if (what_.admin.clients == 0)
+    if (what_.admin.clients == 0 && !what_.trusting.any())
       status_.begin_phase(event, settling_time());
   }
 
@@ -227,6 +240,9 @@ private:
     } else {
       auto what = one.act;
       what.drawn = what.drawn || meant_to_break(); // such a cluster may have nobody to be harmed
+      if (enforces_reports(what_))
+        co_await reports_.await_decision();
+      const auto turn = co_await trusting_.take_turn();
       expect_success(!what.drawn);
       status_.end_phase();
       const auto event = co_await nemesis_.perform(what);
@@ -307,6 +323,8 @@ private:
   samplers samplers_;
   status_sampler status_;
   administrators admins_;
+  report_sampler reports_;
+  trusting_admins trusting_;
   std::vector<time_figure> waits_;
   std::vector<std::string> troubles_; ///< of the run itself, and what members did not do in time
   final_state final_;

@@ -1,5 +1,6 @@
 #include "actors/cluster/operation/stop_checks.hpp"
 
+#include "actors/cluster/operation/plantable.hpp"
 #include "actors/cluster/operation/turn_rules.hpp"
 #include "actors/cluster/own_record.hpp"
 #include "actors/runtime/clock.hpp"
@@ -70,7 +71,7 @@ awaitable<std::vector<std::string>> stop_checks::reasons_against(std::string raf
       out.emplace_back("The active member is changing");
     } else if (raw.joint || known_.members().index > raw.commit_index) {
       out.emplace_back("The membership is changing");
-    } else {
+    } else if (heeds_obstacles()) {
       for (auto& one : members) {
         if (one.id == restarting && one.id != raft_id && !known_.speaks_first_protocol(one.id))
           one.responds = one.stores = false;

@@ -189,7 +189,8 @@ std::vector<skipped_check> skipped_checks(const scenario& what, const run_record
   skip_if(what.etcd.clients == 0, "etcd-serializable, etcd-leases, etcd-watches", "no 'etcd' statement");
   skip_if(what.admin.clients == 0, "no-500, really-done", "no 'admin' statement");
   const auto& status = run.status;
-  skip_if(what.admin.clients > 0, "true-status", "while administrators change the cluster");
+  skip_if(what.admin.clients > 0 || what.trusting.any(), "true-status",
+          "while administrators change the cluster");
   skip_if(status.samples > 0 && status.checked_phases < status.phases, "true-status",
           fmt::format("after {} of {} steps, because the next followed too soon",
                       status.phases - status.checked_phases, status.phases));

@@ -1,5 +1,7 @@
 #include "tools/chaos/checks/etcd_checks.hpp"
 
+#include "tools/chaos/checks/instant.hpp"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -75,7 +77,8 @@ private:
       const auto last = response.events.empty() ? response.progress : response.events.back().modified;
       const auto expected = changes_between(revisions_, stream.prefix, one.next, last);
       if (response.events != expected)
-        out_.violation(fmt::format("{}: up to revision {}, {}", describe(stream), last,
+        out_.violation(fmt::format("{}: at {}, up to revision {}, {}", describe(stream),
+                                   instant(response.received), last,
                                    first_difference(response.events, expected)));
       one.next = std::max(one.next, last + 1);
       one.events += response.events.size();

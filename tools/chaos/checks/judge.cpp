@@ -7,6 +7,7 @@
 #include "tools/chaos/checks/secrets.hpp"
 #include "tools/chaos/client/api_password.hpp"
 #include "tools/chaos/cluster/json_edit.hpp"
+#include "tools/chaos/diagnosis/diagnosis_verdict.hpp"
 #include "tools/chaos/scenario/plan.hpp"
 
 #include <algorithm>
@@ -30,6 +31,15 @@ std::string content(const fs::path& file) {
 
 void append(std::vector<std::string>& to, const std::vector<std::string>& more) {
   to.insert(to.end(), more.begin(), more.end());
+}
+
+/// The names end with the number of their generation.
+void keep_newest_generation(std::map<std::string, std::string>& files) {
+  const auto generation = [](const std::string& name) { return std::strtoull(name.c_str() + name.rfind('.') + 1, nullptr, 10); };
+  unsigned long long newest = 0;
+  for (const auto& [name, bytes] : files)
+    newest = std::max(newest, generation(name));
+  std::erase_if(files, [&](const auto& file) { return generation(file.first) != newest; });
 }
 
 check_result judge_registers(const std::vector<fenced_part>& parts) {
@@ -89,7 +99,7 @@ check_result judge_retries(const run_record& run) {
                 std::move(details));
 }
 
-check_result judge_files(const std::vector<member_state>& members) {
+check_result judge_files(const std::vector<member_state>& members, bool unequal_disks) {
   std::vector<fs::path> folders;
   std::vector<std::string> details;
   std::set<std::string> chains;
@@ -102,7 +112,7 @@ check_result judge_files(const std::vector<member_state>& members) {
     folders.push_back(one.wal);
     chains.insert(one.chain);
   }
-  append(details, compare_folders(folders));
+  append(details, compare_folders(folders, unequal_disks));
   if (chains.size() > 1)
     details.push_back("the digests of the logs at the same index differ");
   return finish("equal-logs", std::to_string(folders.size()) + " members at rest", std::move(details));
@@ -338,13 +348,15 @@ check_result finish(std::string name, std::string summary, std::vector<std::stri
   return out;
 }
 
-std::vector<std::string> compare_folders(const std::vector<fs::path>& folders) {
+std::vector<std::string> compare_folders(const std::vector<fs::path>& folders, bool newest_only) {
   std::vector<std::string> out;
   std::map<std::string, std::string> first;
   for (std::size_t i = 0; i < folders.size(); ++i) {
     std::map<std::string, std::string> files;
     for (const auto& entry : fs::directory_iterator(folders[i]))
       files[entry.path().filename().string()] = content(entry.path());
+    if (newest_only)
+      keep_newest_generation(files);
     if (i == 0) {
       first = std::move(files);
       continue;
@@ -376,9 +388,10 @@ judged judge(const scenario& what, const run_record& run, const std::vector<memb
   out.failovers = failovers(run);
   out.skipped = skipped_checks(what, run, times);
   const auto parts = fenced_parts(run);
-  out.checks = {judge_registers(parts), judge_additions(run, members), judge_retries(run),
-                judge_files(members),   judge_states(members),         judge_writers(run, parts),
-                judge_leaders(parts),   judge_secrets(members)};
+  // A member that lacks room drops the older generation of its log.
+  const bool unequal_disks = std::ranges::count(run.faults, fault_kind::small_disk, &lasting_fault::kind) > 0;
+  out.checks = {judge_registers(parts), judge_additions(run, members), judge_retries(run), judge_files(members, unequal_disks),
+                judge_states(members), judge_writers(run, parts), judge_leaders(parts), judge_secrets(members)};
   if (what.cluster.virtual_ip) {
     const bool relaxed = reported && must_fail != "no-holder"; // only its bound can catch that planted fault
     judge_address(run, relaxed ? hang_deadline : promised_address_gap, out.checks);
@@ -402,7 +415,9 @@ judged judge(const scenario& what, const run_record& run, const std::vector<memb
                                 check_administration(run.administration)));
   }
   // A must-fail scenario has to break one of the checks up to here. A cluster that only stops breaks none.
-  const auto promises = out.checks.size();
+  const auto data_promises = out.checks.size();
+  judge_reports(what, run.diagnosis, out);
+  const auto promises = must_fail == "any" ? data_promises : out.checks.size();
   out.checks.push_back(
       finish("true-status", std::to_string(run.status.samples) + " reports compared", run.status.violations));
   if (what.cluster.virtual_ip)
@@ -411,7 +426,7 @@ judged judge(const scenario& what, const run_record& run, const std::vector<memb
     out.checks.push_back(judge_liveness(*run.liveness));
   out.checks.push_back(finish("recovered", "all healed, all members serve", troubles));
   for (const auto& one : what.expectations) {
-    if (one.kind == expectation_kind::violation)
+    if (one.kind == expectation_kind::violation || one.kind == expectation_kind::true_reports)
       continue;
     if (reported &&
         (one.kind == expectation_kind::failover_below || one.kind == expectation_kind::address_gap_below))

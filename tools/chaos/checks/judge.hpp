@@ -29,11 +29,11 @@ struct check_result {
   std::string name; ///< linearizable, no-lost-write, …
   bool passed = true;
   std::string summary;              ///< one line
-  std::vector<std::string> details; ///< violations, one line each
+  std::vector<std::string> details; ///< violations, one line each; warnings, if it has passed
   std::optional<std::int64_t> at{}; ///< the moment of the first violation that has one
   std::string lacks{};              ///< why it saw too little to call the run good
 
-  [[nodiscard]] bool is_inconclusive() const { return passed && !lacks.empty(); }
+  [[nodiscard]] bool is_inconclusive() const { return passed && details.empty() && !lacks.empty(); }
 };
 
 /// It has passed if there is no violation.
@@ -65,8 +65,8 @@ struct judged {
 };
 
 /// Names of files in the folders that are not there or differ from the first folder's; empty when all are
-/// equal.
-[[nodiscard]] std::vector<std::string> compare_folders(const std::vector<std::filesystem::path>& folders);
+/// equal. `newest_only`: of each folder, only the newest generation counts.
+[[nodiscard]] std::vector<std::string> compare_folders(const std::vector<std::filesystem::path>& folders, bool newest_only = false);
 
 [[nodiscard]] judged judge(const scenario& what, const run_record& run,
                            const std::vector<member_state>& members, const std::vector<std::string>& troubles,

@@ -63,6 +63,16 @@ asio::awaitable<api_answer> api::call(place_of_api where, api_call what) {
   co_return out;
 }
 
+asio::awaitable<std::shared_ptr<net::websocket>> api::open_websocket(place_of_api where, std::string target, std::chrono::milliseconds time) {
+  net::http_url url;
+  url.host = where.address;
+  url.port = where.port;
+  url.target = std::move(target);
+  std::vector<std::pair<std::string, std::string>> headers{{"Authorization", authorization}};
+  auto opened = co_await client_.connect_websocket(url, std::move(headers), time);
+  co_return std::move(opened.socket);
+}
+
 std::int64_t to_run_clock(std::int64_t steady_ns) {
   return steady_ns - run_clock_origin;
 }

@@ -47,6 +47,8 @@ class api {
 public:
   explicit api(asio::any_io_executor executor);
   asio::awaitable<api_answer> call(place_of_api where, api_call what);
+  /// Null if the member does not accept it in time.
+  asio::awaitable<std::shared_ptr<net::websocket>> open_websocket(place_of_api where, std::string target, std::chrono::milliseconds time);
   /// The first responses with the status 500.
   [[nodiscard]] const std::vector<std::string>& internal_errors() const { return internal_errors_; }
 

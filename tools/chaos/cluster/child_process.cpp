@@ -27,14 +27,16 @@ std::vector<char*> pointers(const std::vector<std::string>& texts) {
 }
 
 /// Between fork and exec: system calls alone.
-[[noreturn]] void become(char* const* command, char* const* environment, int output, int network) {
+[[noreturn]] void become(const launch& what, char* const* command, char* const* environment, int output) {
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
-  if (network >= 0 && ::setns(network, CLONE_NEWNET) != 0)
+  if (what.network >= 0 && ::setns(what.network, CLONE_NEWNET) != 0)
     ::_exit(126);
   const int none = ::open("/dev/null", O_RDONLY);
   ::dup2(none, 0);
   ::dup2(output, 1);
-  ::dup2(output, 2);
+  ::dup2(what.errors.empty() ? output : ::open(what.errors.c_str(), O_WRONLY | O_CREAT | O_APPEND, 0600), 2);
+  if (!what.directory.empty() && ::chdir(what.directory.c_str()) != 0)
+    ::_exit(126);
   // A socket that a member held open for the link proxy would not end when the proxy closes it.
   ::close_range(3, ~0U, 0);
   ::execvpe(command[0], command, environment);
@@ -43,7 +45,7 @@ std::vector<char*> pointers(const std::vector<std::string>& texts) {
 
 pid_t spawn(const launch& what, int output) {
   std::vector<std::string> settings = what.environment;
-  for (char** entry = environ; *entry; ++entry)
+  for (char** entry = environ; what.inherits_environment && *entry; ++entry)
     settings.emplace_back(*entry);
   const auto command = pointers(what.command);
   const auto environment = pointers(settings);
@@ -51,7 +53,7 @@ pid_t spawn(const launch& what, int output) {
   if (pid < 0)
     throw std::runtime_error(std::string("cannot fork: ") + std::strerror(errno));
   if (pid == 0)
-    become(command.data(), environment.data(), output, what.network);
+    become(what, command.data(), environment.data(), output);
   return pid;
 }
 

@@ -15,6 +15,9 @@ struct launch {
   std::vector<std::string> environment; ///< NAME=value, added to the runner's own
   std::string output;                   ///< file that gets stdout and stderr, appended; empty: /dev/null
   int network = -1;                     ///< descriptor of the network namespace to run in; -1: the runner's
+  std::string errors{};                 ///< file that gets stderr instead
+  std::string directory{};              ///< empty: the runner's
+  bool inherits_environment = true;
 };
 
 /// A child that dies with its owner and with the runner (PR_SET_PDEATHSIG).

@@ -116,8 +116,10 @@ void cluster::make_proxy() {
   proxy_ = std::make_unique<link_proxy>(executor_, prefix_,
                                         std::vector<std::uint16_t>{api_port_, consensus_port_}, config_.seed);
   // Clients have no latency, so their next request can overtake a message between members.
-  if (config_.simulated != nullptr)
+  if (config_.simulated != nullptr) {
     proxy_->set_latency(std::chrono::microseconds(64 << config_.simulated->schedule.below(6)));
+    proxy_->publish_loss(config_.simulated->loss_percent);
+  }
   std::ofstream(dial_map()) << proxy_->dial_map();
   links_ = std::make_unique<noted_links>(*proxy_);
 }
@@ -160,8 +162,10 @@ member& cluster::make_member(bool observer) {
   one.root = config_.folder / ("n" + std::to_string(one.number));
   one.log = config_.folder / ("n" + std::to_string(one.number) + ".log");
   one.observer = observer;
+  const auto& sizes = config_.spec.member_disk_mib;
   one.disk =
-      std::make_unique<member_disk>(disk_setup{config_.spec.disk, config_.spec.disk_mib, config_.disk_program,
+      std::make_unique<member_disk>(disk_setup{config_.spec.disk, one.number <= sizes.size() ? sizes[one.number - 1] : config_.spec.disk_mib,
+                                               config_.disk_program,
                                                config_.seed * 10'000 + one.number * 100, config_.simulated != nullptr},
                                     one.root);
   if (watch_)

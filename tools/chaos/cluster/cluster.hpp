@@ -80,6 +80,7 @@ struct cluster_config {
   std::uint64_t seed = 1;
   bool renumbers = false;
   simulation::world* simulated = nullptr; ///< null in a real run
+  std::string cli{};
 };
 
 class cluster {
@@ -93,6 +94,7 @@ public:
   asio::awaitable<void> form();
   /// With `without_disk`, this start uses a new directory as the base root.
   void start(member& one, bool without_disk = false);
+  [[nodiscard]] const cluster_config& config() const { return config_; }
   [[nodiscard]] bool forms_itself() const { return config_.spec.peers; }
   asio::awaitable<bool> has_joined(member& one);
   /// How many clusters the members' logs report to have founded.

@@ -94,6 +94,7 @@ struct link_proxy::state : std::enable_shared_from_this<link_proxy::state> {
   std::map<unsigned, unsigned> members; ///< by the last octet of an address
   std::set<unsigned> resetting;
   std::map<unsigned, unsigned> losing;
+  std::span<unsigned> published_loss;
   std::map<unsigned, unsigned> caps;
   std::map<unsigned, clock::time_point> free_at; ///< when a capped member may send again
   std::map<unsigned, frame_rule> rules;
@@ -300,12 +301,18 @@ void link_proxy::set_latency(std::chrono::microseconds longest) {
   state_->latency = longest;
 }
 
+void link_proxy::publish_loss(std::span<unsigned> percent) {
+  state_->published_loss = percent;
+}
+
 void link_proxy::block(unsigned from, unsigned to) {
   state_->blocked.insert({from, to});
 }
 
 void link_proxy::lose(unsigned at, unsigned percent) {
   state_->losing[at] = std::min(percent, 99U); // every hold-up has to end
+  if (at < state_->published_loss.size())
+    state_->published_loss[at] = state_->losing[at];
 }
 
 void link_proxy::reset(unsigned at) {
@@ -339,6 +346,7 @@ void link_proxy::heal() {
   state_->blocked.clear();
   state_->resetting.clear();
   state_->losing.clear();
+  std::ranges::fill(state_->published_loss, 0);
   state_->caps.clear();
   state_->free_at.clear();
   state_->rules.clear();

@@ -21,6 +21,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -40,6 +41,8 @@ public:
 
   /// Each piece between members takes a random time up to this, also without a fault.
   void set_latency(std::chrono::microseconds longest);
+  /// Keeps each member's loss in `percent`, by its number, so that a simulation can report it as TCP would.
+  void publish_loss(std::span<unsigned> percent);
 
   void block(unsigned from, unsigned to) override;
   void lose(unsigned at, unsigned percent) override;

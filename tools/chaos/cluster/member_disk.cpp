@@ -90,6 +90,15 @@ void member_disk::start_program() {
                              what.output);
 }
 
+void member_disk::grow_to(unsigned mib) {
+  if (how_.kind != disk_kind::small || how_.mib >= mib)
+    return;
+  const auto option = "size=" + std::to_string(mib) + "M";
+  if (::mount(nullptr, root_.c_str(), nullptr, MS_REMOUNT, option.c_str()) != 0)
+    throw std::runtime_error("cannot enlarge the disk at " + root_.string() + ": " + std::strerror(errno));
+  how_.mib = mib;
+}
+
 void member_disk::cut() {
   if (!how_.program.empty())
     return program_.signal(SIGTERM);

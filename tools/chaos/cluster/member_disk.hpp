@@ -39,6 +39,9 @@ public:
   void cut();
   /// Mounts what is left on the disk. Call it after cut(), when no file of the disk is open any more.
   void restore();
+  /// Enlarges a tmpfs that is smaller.
+  void grow_to(unsigned mib);
+  [[nodiscard]] unsigned mib() const { return how_.mib; }
 
 private:
   void mount_image();

@@ -91,6 +91,7 @@ void fault_monitor::add_faults_of(member& one, std::vector<lasting_fault>& out) 
   add_if(runs && one.leaving, fault_kind::other, 0, "stopping");
   add_if(!one.enrolled, fault_kind::other, 0, "joining");
   add_if(runs && one.sync_delay > 0ms, fault_kind::slow_disk, one.sync_delay.count());
+  add_if(one.disk->mib() < cluster_.config().spec.disk_mib, fault_kind::small_disk, one.disk->mib());
   add_if(one.clock_offset != 0ms, fault_kind::wrong_clock, one.clock_offset.count());
   const auto filled_files = [&one](const hidden_fault& fault) {
     return fault.member == one.number && fault.what == action_kind::fill_files;

@@ -30,6 +30,7 @@ void nemesis::mend(member& one) {
   one.paused = false;
   one.weak = false;
   one.sync_delay = {};
+  one.disk->grow_to(cluster_.config().spec.disk_mib);
   std::error_code ignored;
   std::filesystem::remove(one.root / "ballast", ignored);
   std::filesystem::remove(sick_mark(one), ignored);
@@ -59,7 +60,9 @@ std::vector<member*> nemesis::heal_majority() {
 asio::awaitable<void> nemesis::recover() {
   if (cluster_.links() != nullptr)
     cluster_.links()->heal();
-  for (auto* one : cluster_.enrolled()) {
+  for (auto& one : cluster_.members()) { // also those that are joining
+    if (one->retired)
+      continue;
     mend(*one);
     if (corrects_clocks_)
       correct_clock(*one);

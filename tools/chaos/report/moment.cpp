@@ -26,8 +26,13 @@ std::string describe_active(const run_record& run, std::int64_t at) {
     else
       active.erase(sample.member);
   }
-  return active.empty() ? "active: none"
-                        : fmt::format("active: member {}", fmt::join(active, " and member "));
+  if (!active.empty())
+    return fmt::format("active: member {}", fmt::join(active, " and member "));
+  const auto next =
+      std::ranges::find_if(run.roles, [at](const role_sample& one) { return one.active && one.asked > at; });
+  return next == run.roles.end() ? "active: none"
+                                 : fmt::format("active: none in the last sample, and member {} by {}",
+                                               next->member, instant(next->answered));
 }
 
 /// Without a lasting fault, the one that ended last is the likely cause.

@@ -96,7 +96,7 @@ std::string json_lines(const run_outcome& run) {
              sample.member, "active", sample.active, "reached", sample.reached);
   add_holders(out, record.address.samples, zero);
   for (const auto& check : run.verdict.checks)
-    add_line(out, "check", "name", check.name, "passed", check.passed, "summary", check.summary);
+    add_line(out, "check", "name", check.name, "passed", check.passed, "summary", check.summary, "details", check.details);
   for (const auto& check : run.verdict.checks) {
     if (check.is_inconclusive())
       add_line(out, "skip", "names", check.name, "reason", check.lacks);

@@ -45,7 +45,7 @@ std::string load_line(const run_outcome& run) {
 }
 
 std::string check_lines(const check_result& check, const run_record& record) {
-  auto out = fmt::format("  {:<4} {:<14} {}\n", check.passed ? "ok" : "BAD", check.name, check.summary);
+  auto out = fmt::format("  {:<4} {:<14} {}\n", !check.passed ? "BAD" : check.details.empty() ? "ok" : "warn", check.name, check.summary);
   for (const auto& detail : check.details)
     out += "       " + detail + "\n";
   if (!check.at)

@@ -201,6 +201,14 @@ bool forces_promotion(const std::vector<step>& steps) {
   });
 }
 
+bool enforces_reports(const scenario& what) {
+  return what.trusting.any() || std::ranges::any_of(what.expectations, [](const expectation& one) {
+           return one.kind == expectation_kind::true_reports ||
+                  (one.kind == expectation_kind::violation &&
+                   (one.word == "no-false-blame" || one.word == "no-silence" || one.word == "agreement"));
+         });
+}
+
 std::vector<step> make_plan(const scenario& what, std::uint64_t seed) {
   return planner{seed}.run(what);
 }

@@ -22,6 +22,9 @@ namespace holdfast::chaos {
 /// True when a standby is promoted by force, at any depth: two members may serve then, until they hear of each other.
 [[nodiscard]] bool forces_promotion(const std::vector<step>& steps);
 
+/// Whether a false, missing or contradictory finding fails the run. Otherwise it is a warning.
+[[nodiscard]] bool enforces_reports(const scenario& what);
+
 /// What the scenario needs and this runner does not have; empty when it can run. The abilities are passed in,
 /// so that this stays pure.
 struct abilities {

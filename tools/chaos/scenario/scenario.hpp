@@ -40,6 +40,7 @@ struct cluster_spec {
   bool etcd = false;        ///< the members serve the etcd protocol
   bool boot = false;        ///< the members serve the boot port
   bool peers = false;       ///< the members form their cluster from identical settings
+  std::vector<unsigned> member_disk_mib{}; ///< of the first members; the others have `disk_mib`, which is the largest
 };
 
 /// Operations on registers; the shares are relative weights.
@@ -80,6 +81,7 @@ struct etcd_spec {
 struct adders_spec {
   unsigned clients = 0;
   unsigned rate = 0;
+  unsigned size_kib = 0; ///< of padding in each object of a set, so that the stored data grows
 };
 
 enum class admin_command : std::uint8_t {
@@ -102,6 +104,15 @@ struct admin_spec {
   unsigned clients = 0;
   milliseconds longest_pause{500}; ///< between two commands of a client
   std::vector<admin_command> commands;
+};
+
+/// Administrators who do only what the product's reports tell them.
+struct trusting_admin_spec {
+  std::vector<bool> wipes;  ///< one is drawn for each permission; false: a stop. Empty: there is no such administrator
+  milliseconds permission_pause{0};
+  std::optional<milliseconds> remedy_pause;
+
+  [[nodiscard]] bool any() const { return !wipes.empty() || remedy_pause; }
 };
 
 enum class target_kind : std::uint8_t { member, active, passive, observer, any, all, down, minority };
@@ -225,6 +236,7 @@ enum class expectation_kind : std::uint8_t {
   moved,       ///< a member gave the role away for the cause `word`; `number`: who leads last, 0: anybody
   never_moved, ///< one member leads from the first request to the last
   violation,   ///< a must-fail scenario: the checker called `word` finds one
+  true_reports, ///< a false, missing or contradictory finding fails the run
 };
 struct expectation {
   expectation_kind kind = expectation_kind::acknowledged;
@@ -247,6 +259,7 @@ struct scenario {
   std::vector<expectation> expectations;
   admin_spec admin{};
   etcd_spec etcd{};
+  trusting_admin_spec trusting{};
 };
 
 /// "file:line:column: expected X, found Y".

@@ -30,6 +30,7 @@ public:
   [[nodiscard]] bool done() const { return at_ == words_.size(); }
   [[nodiscard]] unsigned number() const { return number_; }
   [[nodiscard]] bool next_is(std::string_view text) const { return !done() && words_[at_].text == text; }
+  [[nodiscard]] bool next_is_number() const { return !done() && words_[at_].text.find_first_of("0123456789") == 0; }
   [[nodiscard]] std::string take(const char* expected);
   void take_exactly(std::string_view text);
   /// One of `a|b|c`.

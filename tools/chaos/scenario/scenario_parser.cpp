@@ -108,12 +108,15 @@ private:
         c.unsafe =
             words.take_one_of("skip-fsync|stale-read|lone-vote|endless-lease|address-stays|address-missing|"
                               "skip-spread|skip-file-sync|sweep-at-once|wrong-active|"
-                              "etcd-stale-read|etcd-early-expiry|etcd-lost-event");
+                              "etcd-stale-read|etcd-early-expiry|etcd-lost-event|"
+                              "wrong-blame|silent-loss|split-diagnosis|blind-permission|harmful-remedy");
       else
         take_disk(words);
     }
     if (c.observers >= c.members)
       words.fail_at_last("fewer observers than members");
+    if (c.member_disk_mib.size() > c.members)
+      words.fail_at_last("at most one size of disk for each member");
     if (c.peers && (c.standby || c.several_ips))
       words.fail_at_last("'peers' without 'standby' and 'address several'");
   }
@@ -122,8 +125,13 @@ private:
     auto& c = out_.cluster;
     const auto kind = words.take_one_of("plain|small|image");
     c.disk = kind == "plain" ? disk_kind::plain : kind == "small" ? disk_kind::small : disk_kind::image;
-    if (c.disk != disk_kind::plain)
-      c.disk_mib = words.take_number(16, 1024, "MiB");
+    c.member_disk_mib.clear();
+    if (c.disk == disk_kind::plain)
+      return;
+    do
+      c.member_disk_mib.push_back(words.take_number(16, 1024, "MiB"));
+    while (c.disk == disk_kind::small && words.next_is_number());
+    c.disk_mib = std::ranges::max(c.member_disk_mib);
   }
 
   void take_timing(line_reader& words) {
@@ -163,8 +171,11 @@ private:
   void take_adders(line_reader& words, adders_spec& into) {
     into.clients = 1;
     while (!words.done()) {
-      if (words.take_one_of("clients|rate") == "clients")
+      const auto what = words.take_one_of(&into == &out_.set ? "clients|rate|size" : "clients|rate");
+      if (what == "clients")
         into.clients = words.take_number(1, 64);
+      else if (what == "size")
+        into.size_kib = words.take_number(1, 512, "KiB");
       else
         into.rate = words.take_number(0, 10'000);
     }
@@ -212,7 +223,8 @@ private:
 
   void take_admin(line_reader& words) {
     auto& admin = out_.admin;
-    words.take_exactly("clients");
+    if (const auto kind = words.take_one_of("clients|permitted|remedies"); kind != "clients")
+      return take_trusting_admin(words, kind == "remedies");
     admin.clients = words.take_number(1, 8);
     words.take_exactly("pause");
     admin.longest_pause = words.take_time();
@@ -228,6 +240,20 @@ private:
         words.fail_at_last("'cluster … place loopback' for renumber");
       admin.commands.push_back(command);
     } while (!words.done());
+  }
+
+  void take_trusting_admin(line_reader& words, bool runs_remedies) {
+    auto& admin = out_.trusting;
+    words.take_exactly("pause");
+    if (runs_remedies) {
+      admin.remedy_pause = words.take_time();
+      return;
+    }
+    admin.permission_pause = words.take_time();
+    words.take_exactly("of");
+    do
+      admin.wipes.push_back(words.take_one_of("stop|wipe") == "wipe");
+    while (!words.done());
   }
 
   static std::string alternatives(std::span<const std::string_view> words) {
@@ -319,7 +345,7 @@ private:
     expectation fresh;
     fresh.line = words.number();
     const auto what =
-        words.take_one_of("failover|address-gap|acknowledged|no-failed-request|moved|never-moved|violation");
+        words.take_one_of("failover|address-gap|acknowledged|no-failed-request|moved|never-moved|violation|true-reports");
     if (what == "failover" || what == "address-gap") {
       fresh.kind =
           what == "failover" ? expectation_kind::failover_below : expectation_kind::address_gap_below;
@@ -338,12 +364,15 @@ private:
       }
     } else if (what == "never-moved") {
       fresh.kind = expectation_kind::never_moved;
+    } else if (what == "true-reports") {
+      fresh.kind = expectation_kind::true_reports;
     } else if (what == "violation") {
       fresh.kind = expectation_kind::violation;
       words.take_exactly("of");
       fresh.word = words.take_one_of(
           "linearizable|no-lost-write|one-writer|one-leader|one-holder|no-holder|no-lost-file|"
-          "right-bytes|equal-trees|whole-files|etcd-serializable|etcd-leases|etcd-watches|any");
+          "right-bytes|equal-trees|whole-files|etcd-serializable|etcd-leases|etcd-watches|"
+          "no-false-blame|no-silence|agreement|true-permission|safe-advice|any");
     } else {
       fresh.kind = expectation_kind::no_failed;
     }

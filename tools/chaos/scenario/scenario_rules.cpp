@@ -15,6 +15,7 @@ public:
 
   void check() const {
     check_places(what_.steps);
+    check_trusting_admins();
     const bool may_lose_writes =
         forces_promotion(what_.steps) || std::ranges::count(what_.admin.commands, admin_command::promote) > 0;
     if (what_.etcd.clients > 0 && may_lose_writes)
@@ -67,6 +68,22 @@ private:
       if (needs_address(one.act.what) && !c.virtual_ip)
         refuse(one.line, "'cluster … address virtual'");
     }
+  }
+
+  void check_trusting_admins() const {
+    const auto& admin = what_.trusting;
+    const auto changes_members = [](action_kind one) {
+      using enum action_kind;
+      return one == add || one == remove || one == replace || one == wipe || one == forget ||
+             one == start_empty;
+    };
+    const bool has_liveness = std::ranges::count(what_.steps, step_kind::liveness, &step::kind) > 0;
+    if (admin.any() && (what_.admin.clients > 0 || has_liveness || acts(what_.steps, changes_members)))
+      refuse(1, "no 'admin clients', no 'liveness' and no change of membership with 'admin permitted' or "
+                "'admin remedies', "
+                "because a permission reserves nothing");
+    if (what_.cluster.standby && (admin.remedy_pause || std::ranges::count(admin.wipes, true) > 0))
+      refuse(1, "only 'admin permitted … of stop' in a pair");
   }
 
   void check_liveness(const step& one) const {

@@ -91,7 +91,7 @@ struct condition_word {
   std::string_view word;
   condition_kind what;
 };
-constexpr auto conditions = std::to_array<condition_word>({{"active", condition_kind::active},
+constexpr auto condition_table = std::to_array<condition_word>({{"active", condition_kind::active},
                                                            {"new-active", condition_kind::new_active},
                                                            {"serving", condition_kind::serving},
                                                            {"writes", condition_kind::writes},
@@ -103,7 +103,7 @@ constexpr auto conditions = std::to_array<condition_word>({{"active", condition_
                                                            {"down", condition_kind::down},
                                                            {"settled", condition_kind::settled}});
 
-constexpr auto faults = std::to_array<std::string_view>(
+constexpr auto swarm_words = std::to_array<std::string_view>(
     {"kill", "term", "pause", "cut", "block", "isolate", "partition", "lose", "transfer", "member",
      "kill-guard", "pause-guard", "kill-keeper", "pause-keeper", "delay", "reset", "stall", "slow-disk", "fail-disk",
      "power-cut", "clock", "wrong-clock", "fill"});
@@ -129,7 +129,7 @@ const action_word& word_of(action_kind what) {
 }
 
 std::span<const std::string_view> swarm_faults() {
-  return faults;
+  return swarm_words;
 }
 
 action_kind find_swarm_action(std::string_view fault) {
@@ -160,13 +160,13 @@ std::string_view condition_words() {
 }
 
 condition_kind find_condition(std::string_view word) {
-  return std::find_if(conditions.begin(), conditions.end(),
+  return std::find_if(condition_table.begin(), condition_table.end(),
                       [word](const auto& row) { return row.word == word; })
       ->what;
 }
 
 std::string_view word_of(condition_kind what) {
-  return std::find_if(conditions.begin(), conditions.end(),
+  return std::find_if(condition_table.begin(), condition_table.end(),
                       [what](const auto& row) { return row.what == what; })
       ->word;
 }

@@ -92,6 +92,7 @@ struct world {
   bool records_writes = false;
   int slots_used = 0;
   std::array<host_faults, most_hosts> hosts{};
+  std::array<unsigned, most_hosts> loss_percent{}; ///< of the packets that arrive at each host
   std::array<thread_slot, 1024> slots{};
 };
 

@@ -107,6 +107,8 @@ member& admin_commands_client::any_member() {
 asio::awaitable<command_outcome> admin_commands_client::join(member& subject, bool replaces) {
   command_outcome out;
   std::map<std::string, std::string> wish{{"Confirmed", "true"}, {"SkipChecks", R"(["clock"])"}};
+  if (cluster_.config().spec.disk == disk_kind::small) // the check asks for a reserve of 256 MiB
+    wish["SkipChecks"] = R"(["clock","disk"])";
   if (subject.observer)
     wish["Observer"] = "true";
   if (replaces) {

@@ -9,6 +9,7 @@
 #include "tools/chaos/checks/status_report.hpp"
 #include "tools/chaos/client/etcd_history.hpp"
 #include "tools/chaos/client/history.hpp"
+#include "tools/chaos/diagnosis/report_checks.hpp"
 #include "tools/chaos/faults/fault_record.hpp"
 #include "tools/chaos/workload/added.hpp"
 #include "tools/chaos/workload/writers.hpp"
@@ -87,6 +88,7 @@ struct run_record {
   std::int64_t unix_ns_at_zero = 0; ///< the wall clock when now_ns() was 0
   std::vector<lasting_fault> faults;
   std::vector<logged_finding> findings;
+  diagnosis_record diagnosis;
   std::size_t single_copies = 0; ///< additions that a node of a pair acknowledged alone
 };
 

@@ -282,6 +282,7 @@ asio::awaitable<void> workload::one_register_operation(client& who) {
 asio::awaitable<void> workload::run_adder(unsigned number, bool to_list) {
   client who{number, std::mt19937_64{seed_ * 1000003 + number}, hint_ - 1, now_ns(), {}};
   const auto& spec = to_list ? what_.append : what_.set;
+  const auto padding = spec.size_kib == 0 ? "" : R"(","Documentation":")" + std::string(std::size_t{spec.size_kib} << 10U, 'x');
   while (!stopping_) {
     co_await pace(who, spec.clients, spec.rate);
     addition one;
@@ -297,7 +298,7 @@ asio::awaitable<void> workload::run_adder(unsigned number, bool to_list) {
     else
       call = {"POST",
               "/api/v3/params",
-              R"({"Name":")" + (set_prefix + id) + R"(","Description":")" + id + "\"}",
+              R"({"Name":")" + (set_prefix + id) + R"(","Description":")" + id + padding + "\"}",
               "chaos-" + id,
               {}};
     one.called = now_ns();

@@ -2,6 +2,7 @@
 // run: it has timers on the real clock, and a busy host may deliver a loopback packet late.
 #include "tools/chaos/simulation/preload/current_thread.hpp"
 #include "tools/chaos/simulation/preload/descriptors.hpp"
+#include "tools/chaos/simulation/preload/tcp_counters.hpp"
 
 #include <linux/sockios.h>
 #include <netinet/in.h>
@@ -101,7 +102,7 @@ int socket(int family, int type, int protocol) {
     errno = EAFNOSUPPORT;
     return -1;
   }
-  return family == AF_INET ? HOLDFAST_REAL(socket)(AF_UNIX, type, 0)
+  return family == AF_INET ? reset_tcp_counters(HOLDFAST_REAL(socket)(AF_UNIX, type, 0))
                            : HOLDFAST_REAL(socket)(family, type, protocol);
 }
 
@@ -123,8 +124,8 @@ int connect(int fd, const sockaddr* address, socklen_t size) {
 int accept(int fd, sockaddr* peer, socklen_t* room) {
   if (is_blocking(fd))
     wait_until_ready(fd, POLLIN);
-  return with_returned_address(peer, room,
-                               [fd](auto... found) { return HOLDFAST_REAL(accept)(fd, found...); });
+  return with_returned_address(
+      peer, room, [fd](auto... found) { return reset_tcp_counters(HOLDFAST_REAL(accept)(fd, found...)); });
 }
 
 int getsockname(int fd, sockaddr* own, socklen_t* room) {
@@ -167,6 +168,8 @@ ssize_t sendmsg(int fd, const msghdr* given, int flags) {
   }
   const auto sent = without_blocking(fd, flags, POLLOUT,
                                      [&](int with) { return HOLDFAST_REAL(sendmsg)(fd, &message, with); });
+  if (sent > 0)
+    count_sent(fd, static_cast<std::size_t>(sent));
   allow_preemption();
   return sent;
 }
