@@ -1,6 +1,8 @@
 // holdfast-chaos: runs scenario files against a cluster of its own making and judges what its clients saw.
 #include "tools/chaos/cluster/cgroup.hpp"
 #include "tools/chaos/cluster/child_process.hpp"
+#include "tools/chaos/rehearsal/supervisor.hpp"
+#include "tools/chaos/rehearsal/user_programs.hpp"
 #include "tools/chaos/report/report.hpp"
 #include "tools/chaos/scenario/scenario_parser.hpp"
 #include "tools/chaos/scenario/scenario_words.hpp"
@@ -39,6 +41,9 @@ struct arguments {
   std::string unsafe_daemon;
   std::string cli;
   std::string disk_program;
+  std::string previous;
+  std::string backup;
+  std::string recovery_key;
   std::string keep;
   std::uint64_t seed = 1;
   bool follow = false;
@@ -73,20 +78,10 @@ std::string beside(const char* name) {
   return name;
 }
 
-/// A name without a slash is looked up in PATH.
-fs::path program_path(const std::string& name) {
-  const char* variable = std::getenv("PATH");
-  std::istringstream folders(variable == nullptr || name.find('/') != std::string::npos ? "" : variable);
-  for (std::string folder; std::getline(folders, folder, ':');) {
-    if (fs::exists(fs::path(folder) / name))
-      return fs::absolute(fs::path(folder) / name);
-  }
-  return fs::absolute(name);
-}
-
 abilities abilities_here(const arguments& given) {
   abilities out;
   out.simulation = given.simulate;
+  out.previous_daemon = !given.previous.empty();
   out.root = ::geteuid() == 0;
   out.unsafe_daemon = fs::exists(given.unsafe_daemon);
   out.strace = program_exists("strace");
@@ -105,8 +100,12 @@ std::string replay_command(const arguments& given, const scenario& what) {
              " --cli " + shell_path(program_path(given.cli));
   if (!what.cluster.unsafe.empty())
     out += " --unsafe-daemon " + shell_path(program_path(given.unsafe_daemon));
-  if (!given.disk_program.empty())
-    out += " --disk " + shell_path(fs::absolute(given.disk_program));
+  if (!given.previous.empty())
+    out += " --previous " + shell_path(program_path(given.previous));
+  for (const auto& [flag, path] : {std::pair(" --disk ", given.disk_program), {" --backup ", given.backup}, {" --recovery-key ", given.recovery_key}}) {
+    if (!path.empty())
+      out += flag + shell_path(fs::absolute(path));
+  }
   return out + (given.report_times ? " --report-times " : " ") + shell_path(fs::absolute(what.file));
 }
 
@@ -118,6 +117,9 @@ int run_one(const arguments& given, const scenario& what, const fs::path& folder
   options.unsafe_daemon = given.unsafe_daemon;
   options.disk_program = given.disk_program.empty() ? "" : fs::absolute(given.disk_program).string();
   options.clock_shift = beside("clock_shift.so");
+  options.previous_daemon = given.previous;
+  options.backup = given.backup;
+  options.recovery_key = given.recovery_key;
   options.seed = given.seed;
   options.folder = folder;
   options.follow = given.follow;
@@ -158,9 +160,15 @@ int simulate(const arguments& given, const scenario& what, const fs::path& folde
                {"holdfastd", program_path(given.daemon)}, {"holdfast", program_path(given.cli)}};
   if (!what.cluster.unsafe.empty())
     box.links["holdfastd-unsafe"] = program_path(given.unsafe_daemon);
+  const std::map<std::string, std::string> optional_files{
+      {"previous", given.previous.empty() ? "" : program_path(given.previous)}, {"backup", given.backup}, {"recovery-key", given.recovery_key}};
+  for (const auto& [option, path] : optional_files) {
+    if (!path.empty())
+      box.links[option] = fs::absolute(path);
+  }
   for (const auto& [name, path] : box.links) {
     const bool hidden = fs::weakly_canonical(path).string().starts_with("/run/");
-    if (hidden || !fs::is_regular_file(path)) {
+    if (hidden || !(name == "backup" ? fs::is_directory(path) : fs::is_regular_file(path))) {
       std::cerr << "cannot simulate without " << name << ": " << path.string()
                 << (hidden ? " is below /run, which the simulation replaces" : " does not exist")
                 << (path.has_parent_path() ? "\n" : " beside holdfast-chaos\n");
@@ -172,6 +180,10 @@ int simulate(const arguments& given, const scenario& what, const fs::path& folde
   for (const auto& [flag, set] : {std::pair("--follow", given.follow), {"--keep-all", given.keep_all}, {"--report-times", given.report_times}}) {
     if (set)
       box.command.emplace_back(flag);
+  }
+  for (const auto& [option, path] : optional_files) {
+    if (!path.empty())
+      box.command.insert(box.command.end(), {"--" + option, home + option});
   }
   return simulation::run_in_sandbox(box);
 }
@@ -218,6 +230,8 @@ int run_files(arguments given) {
       ++passed_over;
       continue;
     }
+    for (const auto& one : program_steps(what.steps))
+      static_cast<void>(find_program(what, one, given.cli));
     for (auto one = given; one.seed - given.seed < given.seeds; ++one.seed) {
       const int code = run_apart(one, what);
       if (code == wrong_use)
@@ -251,6 +265,8 @@ int show_words() {
 } // namespace
 
 int main(int count, char** values) {
+  if (count > 2 && std::string_view(values[1]) == supervise_argument)
+    return supervise(values + 2);
   arguments given;
   given.daemon = beside("holdfastd");
   given.cli = beside("holdfast");
@@ -262,12 +278,19 @@ int main(int count, char** values) {
   auto* run = app.add_subcommand("run", "Run scenarios in order");
   run->add_option("file", given.files, "scenario files")->required();
   run->add_option("--daemon", given.daemon, "the holdfastd to test")->capture_default_str();
-  run->add_option("--cli", given.cli, "the holdfast whose status report is checked")->capture_default_str();
+  run->add_option("--cli", given.cli, "the holdfast whose reports are checked, and that a scenario's programs use")->capture_default_str();
+  const auto is_program = [](const std::string& name) {
+    const auto path = program_path(name);
+    return fs::is_regular_file(path) && ::access(path.c_str(), X_OK) == 0 ? "" : path.string() + " is no executable file";
+  };
+  run->add_option("--previous", given.previous, "the holdfastd that members start on, until the step 'upgrade'")->check(is_program);
+  auto* backup = run->add_option("--backup", given.backup, "start from a copy of this backup, without a route out")->check(CLI::ExistingDirectory);
+  run->add_option("--recovery-key", given.recovery_key, "the recovery key of that backup")->check(CLI::ExistingFile)->needs(backup);
   run->add_option("--unsafe-daemon", given.unsafe_daemon,
                   "the holdfastd built with injected bugs, for must-fail scenarios");
   run->add_option("--disk", given.disk_program,
                   "PROGRAM: in 'disk image' scenarios, 'PROGRAM IMAGE FILE' serves each member's disk with a "
-                  "volatile cache, and SIGTERM simulates a power failure (docs/internals/chaos.md)")
+                  "volatile cache, and SIGTERM simulates a power failure (docs/reference/scenarios.md)")
       ->check(CLI::ExistingFile);
   run->add_option("--seed", given.seed, "random seed")->capture_default_str();
   run->add_option("--seeds", given.seeds, "run each scenario with this many seeds, counting up from --seed")

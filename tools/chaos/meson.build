@@ -7,7 +7,7 @@ chaos_pure_lib = static_library('holdfast_chaos_pure',
   'client/etcd_json.cpp', 'workload/etcd_requests.cpp', 'checks/coverage.cpp', 'scenario/scenario_rules.cpp',
   'checks/instant.cpp', 'faults/fault_record.cpp', 'report/moment.cpp',
   'diagnosis/diagnosis_verdict.cpp', 'diagnosis/fault_view.cpp', 'diagnosis/member_report.cpp', 'diagnosis/remedies.cpp',
-  'diagnosis/report_checks.cpp',
+  'diagnosis/report_checks.cpp', 'checks/locks.cpp',
   include_directories: root_inc, dependencies: util_dep)
 chaos_check_dep = declare_dependency(link_with: chaos_pure_lib, include_directories: root_inc, dependencies: util_dep)
 # What looks at processes and namespaces of this host without Asio, so that it is tested alone.
@@ -21,6 +21,8 @@ chaos_exe = executable('holdfast-chaos',
   'workload/administrators.cpp', 'checks/logged_terms.cpp', 'client/etcd_gateway.cpp', 'workload/etcd_clients.cpp',
   'faults/healing.cpp', 'workload/liveness.cpp', 'checks/final_state.cpp', 'cluster/conditions.cpp', 'faults/fault_monitor.cpp',
   'cluster/cli_call.cpp', 'diagnosis/report_sampler.cpp', 'diagnosis/service_probe.cpp', 'diagnosis/trusting_admins.cpp',
+  'rehearsal/backup_copy.cpp', 'rehearsal/supervisor.cpp', 'rehearsal/upgrades.cpp', 'rehearsal/user_programs.cpp',
+  'workload/lock_clients.cpp',
   dependencies: [chaos_check_dep, chaos_host_dep, net_dep], install: true,
   override_options: optimized ? ['optimization=1'] : []) # it waits for the members
 if get_option('unsafe_faults')

@@ -8,12 +8,16 @@
 #include "tools/chaos/diagnosis/trusting_admins.hpp"
 #include "tools/chaos/faults/fault_monitor.hpp"
 #include "tools/chaos/faults/nemesis.hpp"
+#include "tools/chaos/rehearsal/backup_copy.hpp"
+#include "tools/chaos/rehearsal/upgrades.hpp"
+#include "tools/chaos/rehearsal/user_programs.hpp"
 #include "tools/chaos/report/inspections.hpp"
 #include "tools/chaos/scenario/scenario_words.hpp"
 #include "tools/chaos/workload/administrators.hpp"
 #include "tools/chaos/workload/etcd_clients.hpp"
 #include "tools/chaos/workload/file_clients.hpp"
 #include "tools/chaos/workload/liveness.hpp"
+#include "tools/chaos/workload/lock_clients.hpp"
 #include "tools/chaos/workload/samplers.hpp"
 #include "tools/chaos/workload/status_sampler.hpp"
 #include "tools/chaos/workload/workload.hpp"
@@ -51,6 +55,7 @@ cluster_config config_of(const scenario& what, const run_options& options) {
   out.health_checks = acts(what.steps, [](action_kind one) { return one == action_kind::fail_check; });
   out.seed = options.seed;
   out.cli = options.cli;
+  out.previous_daemon = options.previous_daemon;
   return out;
 }
 
@@ -73,6 +78,7 @@ public:
         admins_(cluster_, what, out.record, options.seed, [this](const std::string& text) { say(text); }),
         reports_(cluster_, monitor_, out.record),
         trusting_(cluster_, what.trusting, out.record, monitor_, reports_, [this](const std::string& text) { say(text); }),
+        locks_(io.get_executor(), cluster_, what, out.record, options.seed), programs_(cluster_, what),
         final_(cluster_, what, meant_to_break(), troubles_) {}
 
   asio::awaitable<void> run() {
@@ -89,11 +95,29 @@ public:
   }
 
 private:
-  asio::awaitable<void> run_and_judge() {
+  asio::awaitable<void> prepare() {
     expect_success(true);
+    if (!options_.previous_daemon.empty())
+      versions_ = {version_of(options_.previous_daemon), version_of(cluster_.config().daemon)};
+    if (!options_.backup.empty()) {
+      cluster_.begin_step(1h); // a backup may have any size
+      out_.restored = co_await restore_backup(cluster_, options_.backup, options_.recovery_key);
+    }
     co_await cluster_.form();
+    for (const auto end = cluster_.deadline(0s); !options_.backup.empty(); co_await sleep_for(200ms)) {
+      if (const bool copied = co_await all_have_files(cluster_); copied)
+        break;
+      if (now_ns() > end || any_is_down(cluster_))
+        throw std::runtime_error("the members do not all get the files of the backup");
+    }
     first_active_ = co_await workload_.prepare();
     co_await file_clients_.prepare();
+    co_await programs_.prepare();
+    out_.record.etcd.has_other_writers = what_.lock_clients > 0 || !options_.backup.empty() || !program_steps(what_.steps).empty();
+  }
+
+  asio::awaitable<void> run_and_judge() {
+    co_await prepare();
     start_run_clock();
     out_.record.unix_ns_at_zero = std::chrono::system_clock::now().time_since_epoch() / 1ns - now_ns();
     expect_success(true); // its time limit counts on the new clock
@@ -105,6 +129,7 @@ private:
     status_.start(io_.get_executor());
     check_status_after("start");
     file_clients_.start(io_.get_executor());
+    locks_.start();
     admins_.start(io_.get_executor());
     trusting_.start(io_.get_executor());
     if (what_.admin.clients == 0) // otherwise the runner does not know who is a member
@@ -123,6 +148,7 @@ private:
     out_.record.load_until = now_ns();
     co_await workload_.stop();
     co_await file_clients_.stop();
+    co_await locks_.stop();
     say("the load is off, everything is healed");
     status_.end_phase();
     co_await nemesis_.recover();
@@ -134,6 +160,7 @@ private:
     if (checks_progress && what_.cluster.virtual_ip)
       co_await wait_at_end(condition_kind::address, 0);
     co_await final_.learn_members();
+    co_await programs_.stop_clients();
     co_await etcd_clients_.finish(30s);
     co_await settle();
     co_await samplers_.stop();
@@ -143,7 +170,7 @@ private:
     if (const auto founded = what_.cluster.peers ? cluster_.count_foundings() : 1; founded > 1)
       troubles_.push_back("the peers founded " + std::to_string(founded) + " clusters");
     read_terms(cluster_, first_active_, out_.record);
-    for (const auto& failure : {workload_.failure(), file_clients_.failure(), etcd_clients_.failure()}) {
+    for (const auto& failure : {workload_.failure(), file_clients_.failure(), etcd_clients_.failure(), locks_.failure()}) {
       if (!failure.empty())
         troubles_.push_back("a client failed: " + failure);
     }
@@ -180,7 +207,10 @@ private:
   }
 
   void give_verdict() {
-    out_.verdict = judge(what_, out_.record, final_.members(), troubles_, options_.times);
+    auto rehearsed = programs_.checks();
+    if (!options_.previous_daemon.empty())
+      rehearsed.push_back(judge_upgrade(out_.record, versions_.first, versions_.second));
+    out_.verdict = judge(what_, out_.record, final_.members(), troubles_, options_.times, rehearsed);
     out_.verdict.figures.insert(out_.verdict.figures.end(), waits_.begin(), waits_.end());
   }
 
@@ -230,6 +260,8 @@ private:
         waits_.push_back(
             {"wait for " + std::string(word_of(one.condition)) + ", line " + std::to_string(one.line),
              std::chrono::nanoseconds{now_ns() - began}, one.time});
+    } else if (one.kind == step_kind::run || one.kind == step_kind::client) {
+      say(co_await programs_.carry_out(one));
     } else if (one.kind == step_kind::liveness) {
       expect_success(true);
       const auto majority = nemesis_.heal_majority();
@@ -252,7 +284,7 @@ private:
       check_status_after(event.what);
       out_.record.events.push_back(event);
       tell(event);
-      if (!event.failure.empty() && !what.drawn)
+      if (!event.failure.empty() && !what.drawn && !is_upgrade_step(what.what))
         troubles_.push_back(what_.file + ":" + std::to_string(one.line) + ": expected '" + to_text(one.act) +
                             "' to be done at " + instant(event.at) + ": " + event.failure);
     }
@@ -325,6 +357,9 @@ private:
   administrators admins_;
   report_sampler reports_;
   trusting_admins trusting_;
+  lock_clients locks_;
+  user_programs programs_;
+  std::pair<std::string, std::string> versions_; ///< of the previous daemon, and of the one under test
   std::vector<time_figure> waits_;
   std::vector<std::string> troubles_; ///< of the run itself, and what members did not do in time
   final_state final_;
@@ -341,6 +376,8 @@ run_outcome run_scenario(const scenario& what, const run_options& options) {
     out.what.patience = std::max(what.patience, hang_deadline);
   out.seed = options.seed;
   try {
+    if (!options.backup.empty() && options.simulated == nullptr) // a simulation has no route anyway
+      isolate_from_site(options.folder);
     asio::io_context io(1);
     asio::signal_set ended(io, SIGINT, SIGTERM);
     ended.async_wait([&](const boost::system::error_code& cancelled, int) {
@@ -363,6 +400,8 @@ run_outcome run_scenario(const scenario& what, const run_options& options) {
       io.stop();
     });
     io.run();
+  } catch (const missing_ability& why) {
+    out.error = out.missing = why.what();
   } catch (const std::exception& why) {
     out.error = why.what();
   }

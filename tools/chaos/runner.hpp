@@ -20,6 +20,9 @@ struct run_options {
   time_bounds times = time_bounds::enforced;
   std::string cli{}; ///< the holdfast whose `status` is checked; empty: none
   simulation::world* simulated = nullptr; ///< null in a real run
+  std::string previous_daemon{};          ///< the members start on it; empty: on `daemon`
+  std::string backup{};                   ///< the data with which they start; empty: none
+  std::string recovery_key{};
 };
 
 struct run_outcome {
@@ -29,6 +32,7 @@ struct run_outcome {
   judged verdict;
   std::string error;   ///< the run could not be carried out
   std::string missing; ///< what the daemon cannot do and the scenario is about; then nothing was judged
+  std::string restored{}; ///< what the backup held
   [[nodiscard]] bool passed() const { return error.empty() && verdict.passed; }
 };
 

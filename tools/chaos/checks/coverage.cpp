@@ -152,6 +152,9 @@ void mark_inconclusive(judged& verdict, const scenario& what, const run_record& 
           {"no-holder", "address-gap"}, "no majority was healthy");
   require(std::ranges::any_of(run.administration, &admin_operation::succeeded), {"really-done"},
           "no command succeeded");
+  for (const bool etcd : {false, true})
+    require(std::ranges::count(run.locks, etcd, &lock_hold::etcd) > 1, {"one-lock-holder", "growing-tokens"},
+            fmt::format("the {} lock was not acquired twice", etcd ? "etcd" : "native"));
   require(run.status.samples > 0, {"true-status"}, "no report was compared");
   require(!verdict.failovers.empty(), {"failover"}, "no fault struck the active member");
   require(!run.ticks.empty(), {"no-failed-request"}, "no request was sent");
@@ -187,6 +190,9 @@ std::vector<skipped_check> skipped_checks(const scenario& what, const run_record
   skip_if(what.files.clients == 0, "no-lost-file, right-bytes, equal-trees, no-leftovers, whole-files",
           "no 'files' statement");
   skip_if(what.etcd.clients == 0, "etcd-serializable, etcd-leases, etcd-watches", "no 'etcd' statement");
+  skip_if(what.etcd.clients > 0 && run.etcd.has_other_writers, "etcd-serializable",
+          "whether every revision has a known cause, because locks, programs or a backup also use etcd");
+  skip_if(what.lock_clients == 0, "one-lock-holder, growing-tokens", "no 'locks' statement");
   skip_if(what.admin.clients == 0, "no-500, really-done", "no 'admin' statement");
   const auto& status = run.status;
   skip_if(what.admin.clients > 0 || what.trusting.any(), "true-status",

@@ -55,7 +55,8 @@ evidence_by_revision gather_evidence(const etcd_history& all) {
 class etcd_replayer {
 public:
   explicit etcd_replayer(const etcd_history& all)
-      : evidence_(gather_evidence(all)), last_(all.first_revision) {
+      : evidence_(gather_evidence(all)), last_(all.first_revision),
+        has_other_writers_(all.has_other_writers) {
     for (const auto& op : all.operations) {
       if (op.call.outcome == op_outcome::unknown && op.request.verb != etcd_verb::get)
         unknown_.push_back(&op);
@@ -82,7 +83,7 @@ private:
 
   void advance(std::int64_t revision, const revision_evidence& known) {
     if (const auto seen = known.writers.empty() && known.watched.empty() ? revision : revision - 1;
-        seen > last_)
+        seen > last_ && !has_other_writers_)
       violation(
           fmt::format("no client and no watcher saw the changes of revisions {} to {}", last_ + 1, seen));
     if (known.writers.size() > 1)
@@ -144,6 +145,7 @@ private:
   std::size_t by_unknown_ = 0;
   etcd_state state_;
   std::int64_t last_;
+  bool has_other_writers_;
   etcd_replay out_;
 };
 

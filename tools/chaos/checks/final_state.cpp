@@ -72,7 +72,8 @@ asio::awaitable<void> final_state::come_to_rest() {
 asio::awaitable<void> final_state::read(const run_record& record) {
   std::vector<member_files> files;
   if (what_.files.clients > 0)
-    files = co_await read_files(cluster_, record.files, cluster_.limit(meant_to_break_ ? 10s : 60s));
+    files = co_await read_files(cluster_, record.files, cluster_.limit(meant_to_break_ ? 10s : 60s),
+                                what_.files.small > 0);
   co_await come_to_rest();
   for (auto* one : cluster_.enrolled())
     co_await read_back(*one, rest_index_.substr(0, rest_index_.find('/')));

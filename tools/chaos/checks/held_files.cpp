@@ -37,9 +37,11 @@ file_digests read_tree(const fs::path& root) {
   return out;
 }
 
-std::vector<std::string> read_leftovers(const fs::path& root) {
+std::vector<std::string> read_leftovers(const fs::path& root, bool of_small_files) {
   std::vector<std::string> out;
   for (const auto& [name, longest] : passing) {
+    if (!of_small_files && std::string_view(name) == "young")
+      continue;
     std::error_code none;
     for (const auto& entry : fs::directory_iterator(root / name, none)) {
       const auto written = entry.last_write_time(none);
@@ -109,7 +111,7 @@ bool have_no_parts(cluster& on, std::chrono::nanoseconds older_than) {
 }
 
 asio::awaitable<std::vector<member_files>> read_files(cluster& on, const std::vector<file_operation>& made,
-                                                      milliseconds patience) {
+                                                      milliseconds patience, bool awaits_small_files) {
   std::set<std::string> paths;
   for (const auto& one : made)
     paths.insert(one.path);
@@ -120,7 +122,7 @@ asio::awaitable<std::vector<member_files>> read_files(cluster& on, const std::ve
   for (;;) {
     bool at_rest = co_await all_have_files(on);
     for (auto* one : on.enrolled())
-      at_rest = at_rest && !has_young_files(one->root / "tftpboot" / ".holdfast");
+      at_rest = at_rest && !(awaits_small_files && has_young_files(one->root / "tftpboot" / ".holdfast"));
     if (!at_rest && now_ns() <= end) { // hashing the trees is the main cost of a run
       co_await sleep_for(500ms);
       continue;
@@ -129,7 +131,7 @@ asio::awaitable<std::vector<member_files>> read_files(cluster& on, const std::ve
     for (auto* one : on.enrolled()) {
       const auto root = one->root / "tftpboot";
       out.push_back(
-          {one->number, {}, read_tree(root / "files"), read_leftovers(root / ".holdfast"), one->torn_files});
+          {one->number, {}, read_tree(root / "files"), read_leftovers(root / ".holdfast", awaits_small_files), one->torn_files});
     }
     if (check_equal_trees(out).empty() || now_ns() > end) {
       co_await sleep_for(1s); // for what is written to the log last

@@ -15,8 +15,8 @@ namespace holdfast::chaos {
 [[nodiscard]] bool have_no_parts(cluster& on, std::chrono::nanoseconds older_than);
 
 /// Lets every member look over its files, and gives them up to `patience` to mend what is wrong and to become equal.
-/// Then returns what each one has.
+/// Then returns what each one has. Small files take 30 s to leave the log; without `awaits_small_files`, that is not checked.
 [[nodiscard]] asio::awaitable<std::vector<member_files>>
-read_files(cluster& on, const std::vector<file_operation>& made, milliseconds patience);
+read_files(cluster& on, const std::vector<file_operation>& made, milliseconds patience, bool awaits_small_files = true);
 
 } // namespace holdfast::chaos

@@ -377,7 +377,7 @@ std::vector<std::string> compare_folders(const std::vector<fs::path>& folders, b
 }
 
 judged judge(const scenario& what, const run_record& run, const std::vector<member_state>& members,
-             const std::vector<std::string>& troubles, time_bounds times) {
+             const std::vector<std::string>& troubles, time_bounds times, const std::vector<check_result>& rehearsed) {
   const bool reported = times == time_bounds::reported;
   std::string must_fail;
   for (const auto& one : what.expectations) {
@@ -406,6 +406,12 @@ judged judge(const scenario& what, const run_record& run, const std::vector<memb
     judge_uploads(run, members, out.checks);
   if (what.etcd.clients > 0)
     judge_etcd(run.etcd, !must_fail.empty(), out.checks);
+  if (what.lock_clients > 0) {
+    const auto etcd = std::ranges::count(run.locks, true, &lock_hold::etcd);
+    const auto held = std::to_string(std::ssize(run.locks) - etcd) + " native and " + std::to_string(etcd) + " etcd acquisitions";
+    out.checks.push_back(finish("one-lock-holder", held, check_lock_exclusion(run.locks)));
+    out.checks.push_back(finish("growing-tokens", held, check_fencing_tokens(run.locks)));
+  }
   out.checks.push_back(finish("no-crash", "of any daemon", run.crashes));
   if (what.admin.clients > 0) {
     const auto done = std::ranges::count_if(run.administration, &admin_operation::succeeded);
@@ -424,6 +430,7 @@ judged judge(const scenario& what, const run_record& run, const std::vector<memb
     out.checks.push_back(judge_watch(run, times));
   if (run.liveness)
     out.checks.push_back(judge_liveness(*run.liveness));
+  out.checks.insert(out.checks.end(), rehearsed.begin(), rehearsed.end());
   out.checks.push_back(finish("recovered", "all healed, all members serve", troubles));
   for (const auto& one : what.expectations) {
     if (one.kind == expectation_kind::violation || one.kind == expectation_kind::true_reports)

@@ -68,8 +68,9 @@ struct judged {
 /// equal. `newest_only`: of each folder, only the newest generation counts.
 [[nodiscard]] std::vector<std::string> compare_folders(const std::vector<std::filesystem::path>& folders, bool newest_only = false);
 
+/// `rehearsed`: the checks of an upgrade and of the user's programs.
 [[nodiscard]] judged judge(const scenario& what, const run_record& run,
                            const std::vector<member_state>& members, const std::vector<std::string>& troubles,
-                           time_bounds times = time_bounds::enforced);
+                           time_bounds times = time_bounds::enforced, const std::vector<check_result>& rehearsed = {});
 
 } // namespace holdfast::chaos

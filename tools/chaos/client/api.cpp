@@ -47,6 +47,8 @@ asio::awaitable<api_answer> api::call(place_of_api where, api_call what) {
   request.headers.emplace_back("Content-Type", "application/json");
   if (!what.idempotency_key.empty())
     request.headers.emplace_back("Idempotency-Key", what.idempotency_key);
+  if (!what.condition.first.empty())
+    request.headers.push_back(what.condition);
   request.body = what.body;
   auto got = co_await client_.send(url, std::move(request), what.time, most_body);
   api_answer out;

@@ -27,6 +27,7 @@ struct api_call {
   std::string idempotency_key;
   std::chrono::milliseconds time{2000};
   std::string token{}; ///< empty: the password is sent
+  std::pair<std::string, std::string> condition{}; ///< a header such as If-Match; an empty name: none
 };
 
 struct api_answer {

@@ -116,6 +116,7 @@ struct etcd_history {
   std::vector<watch_stream> streams{}; ///< those of one watcher in their order
   /// Of the last write, made after all faults were healed and the leases had time to expire. 0: there was none.
   std::int64_t final_revision = 0;
+  bool has_other_writers = false; ///< of other keys, so that some revisions are seen by no client
 };
 
 } // namespace holdfast::chaos

@@ -8,6 +8,7 @@
 #include <fcntl.h>
 #include <fstream>
 #include <sched.h>
+#include <sstream>
 #include <stdexcept>
 #include <sys/prctl.h>
 #include <sys/wait.h>
@@ -150,6 +151,16 @@ void must_run(const std::vector<std::string>& command, int network) {
     text += (text.empty() ? "" : " ") + part;
   throw std::runtime_error("'" + text + "' failed with " + std::to_string(result.status) + ": " +
                            result.output);
+}
+
+std::filesystem::path program_path(const std::string& name) {
+  const char* variable = std::getenv("PATH");
+  std::istringstream folders(variable == nullptr || name.find('/') != std::string::npos ? "" : variable);
+  for (std::string folder; std::getline(folders, folder, ':');) {
+    if (const auto path = std::filesystem::path(folder) / name; std::filesystem::exists(path))
+      return std::filesystem::absolute(path);
+  }
+  return std::filesystem::absolute(name);
 }
 
 bool program_exists(const std::string& name) {

@@ -1,6 +1,7 @@
 // Programs the runner starts: daemons it keeps, and short commands it waits for. Linux; main thread only.
 #pragma once
 
+#include <filesystem>
 #include <optional>
 #include <string>
 #include <utility>
@@ -55,5 +56,7 @@ struct command_result {
 /// Same, and throws std::runtime_error with its output when it fails.
 void must_run(const std::vector<std::string>& command, int network = -1);
 [[nodiscard]] bool program_exists(const std::string& name);
+/// An absolute path. A name without a slash is looked up in PATH.
+[[nodiscard]] std::filesystem::path program_path(const std::string& name);
 
 } // namespace holdfast::chaos

@@ -46,6 +46,16 @@ std::string sick_mark(const member& one) {
   return one.root.string() + ".sick";
 }
 
+std::string log_reference(member& one) {
+  std::string last;
+  std::ifstream log(one.log, std::ios::binary);
+  for (std::string line; !one.process.running() && std::getline(log, line);) {
+    if (!line.empty() && !line.starts_with("Run with") && !line.starts_with("Run '"))
+      last = line;
+  }
+  return "see " + one.log.string() + (last.empty() ? "" : ", which ends: " + last);
+}
+
 void wake(member& one) {
   one.process.signal(SIGCONT);
   for (const auto pid : one.stopped_helpers)
@@ -206,7 +216,7 @@ void cluster::empty_disk(member& one) {
 void cluster::start(member& one, bool without_disk) {
   const auto& spec = config_.spec;
   launch what;
-  what.command = {config_.daemon,
+  what.command = {one.upgraded || config_.previous_daemon.empty() ? config_.daemon : config_.previous_daemon,
                   "--base-root",
                   one.root.string() + (without_disk ? ".empty" + std::to_string(one.starts) : ""),
                   "--static-ip",
@@ -238,10 +248,11 @@ void cluster::start(member& one, bool without_disk) {
     what.command.insert(what.command.end(), {"--boot-port", std::to_string(boot_port_)});
   if (config_.health_checks)
     what.command.insert(what.command.end(), {"--health-check", write_health_check(one)});
-  if (spec.standby || spec.peers) {
+  if ((spec.standby || spec.peers) && !one.standalone) {
     const auto more = spec.standby ? pair_options(one) : peer_options(one);
     what.command.insert(what.command.end(), more.begin(), more.end());
   }
+  what.command.insert(what.command.end(), spec.options.begin(), spec.options.end());
   what.output = one.log.string();
   if (!spec.unsafe.empty())
     what.environment.push_back("HOLDFAST_UNSAFE=" + spec.unsafe);
@@ -383,8 +394,7 @@ asio::awaitable<void> cluster::form() {
   for (std::size_t i = 0; i < members_.size(); ++i) {
     const bool serves = co_await wait_serving(*members_[i], 60s);
     if (!serves)
-      throw std::runtime_error("member " + std::to_string(i + 1) + " does not serve: see " +
-                               members_[i]->log.string());
+      throw std::runtime_error("member " + std::to_string(i + 1) + " does not serve: " + log_reference(*members_[i]));
   }
   co_await found(*members_[0]);
   for (std::size_t i = 1; i < members_.size(); ++i) {
@@ -403,7 +413,9 @@ asio::awaitable<void> cluster::form() {
 }
 
 asio::awaitable<std::string> cluster::add() {
+  const bool upgraded = std::ranges::all_of(enrolled(), &member::upgraded);
   auto& one = make_member(false);
+  one.upgraded = upgraded;
   start(one);
   const bool serves = co_await wait_serving(one, 60s);
   if (!serves)

@@ -57,10 +57,15 @@ struct member {
   unsigned clock_jumps = 0;
   milliseconds clock_offset{0};
   milliseconds sync_delay{0}; ///< of slow-disk, until mend-disk or the next start
+  bool upgraded = false;      ///< it runs the daemon under test, and not cluster_config::previous_daemon
+  bool standalone = false;    ///< it starts without the options of a pair or of peers
 };
 
 /// Adds the last end of its daemon to member::crashes, unless that was an orderly one or a SIGKILL.
 void note_crash(member& one);
+
+/// For an error about a daemon that does not serve: the path of its log, and its last line if the daemon has exited.
+[[nodiscard]] std::string log_reference(member& one);
 
 /// The daemon and whatever was stopped of its guard go on.
 void wake(member& one);
@@ -81,6 +86,7 @@ struct cluster_config {
   bool renumbers = false;
   simulation::world* simulated = nullptr; ///< null in a real run
   std::string cli{};
+  std::string previous_daemon{}; ///< empty: none
 };
 
 class cluster {

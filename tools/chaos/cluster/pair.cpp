@@ -46,7 +46,7 @@ asio::awaitable<void> cluster::form_pair() {
   if (!serves && lacks_replication(first))
     throw missing_ability("the daemon has no synchronous replication");
   if (!serves)
-    throw std::runtime_error("the first member does not serve: see " + first.log.string());
+    throw std::runtime_error("the first member does not serve: " + log_reference(first));
   for (auto& one : members_) {
     if (one.get() != &first)
       start(*one);

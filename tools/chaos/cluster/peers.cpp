@@ -60,9 +60,9 @@ asio::awaitable<void> cluster::form_from_peers() {
     for (;;) {
       if (const bool joined = co_await has_joined(*one); joined)
         break;
-      if (now_ns() > end)
-        throw std::runtime_error("member " + std::to_string(one->number) + " does not join its peers: see " +
-                                 one->log.string());
+      if (now_ns() > end || !one->process.running())
+        throw std::runtime_error("member " + std::to_string(one->number) +
+                                 " does not join its peers: " + log_reference(*one));
       co_await sleep_for(100ms);
     }
     one->id = co_await id_of(*one);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
 
 namespace holdfast::chaos {
 
@@ -9,9 +10,11 @@ using namespace std::chrono_literals;
 
 namespace {
 
-/// Loss and the time of syncs are averages, and the manual gives their windows.
+/// Loss, the time of syncs and the lag of the event loop are measured over windows.
 std::chrono::nanoseconds measured_for(fault_kind kind) {
-  return kind == fault_kind::lossy ? 35s : kind == fault_kind::slow_disk ? 70s : 10s;
+  static const std::map<fault_kind, std::chrono::seconds> windows{
+      {fault_kind::lossy, 35s}, {fault_kind::slow_disk, 70s}, {fault_kind::paused, 25s}};
+  return windows.contains(kind) ? windows.at(kind) : 10s;
 }
 
 } // namespace

@@ -69,14 +69,19 @@ bool names_member(const reported_finding& found, unsigned member) {
   return !found.is_note() && (found.member == member || link_ends(found).contains(member));
 }
 
+bool destroys_files(const lasting_fault& fault) {
+  constexpr std::array<std::string_view, 5> actions{"rot", "lose files", "wipe", "forget", "start-empty"};
+  return std::ranges::count(actions, fault.name) > 0;
+}
+
 class comparison {
 public:
   comparison(const std::vector<lasting_fault>& faults, const report_conditions& conditions,
              comparison_counts& compared)
       : conditions_(conditions),
         present_(faults, conditions.members, conditions.now, fault_view::period::present),
-        recent_(faults, conditions.members, conditions.now, fault_view::period::recent), compared_(compared) {
-  }
+        recent_(faults, conditions.members, conditions.now, fault_view::period::recent), compared_(compared),
+        destroyed_files_(std::ranges::any_of(faults, destroys_files)) {}
 
   std::vector<report_defect> run(const std::vector<member_report>& reports) {
     for (auto one = reports.begin(); one != reports.end(); ++one) {
@@ -128,6 +133,11 @@ private:
   void check_blame(const member_report& report) {
     count(report_property::no_false_blame);
     for (const auto& found : report.findings) {
+      // Its remedy is to delete the file. A promotion may really leave one behind.
+      if (found.rule == "file-lost" && !destroyed_files_ && !conditions_.pair)
+        out_.push_back({report_property::no_false_blame, describe(report) + found.rule,
+                        fmt::format("{} gives file-lost, although no file was harmed: \"{}\"",
+                                    describe(report), found.what)});
       const auto part = blame_of(found);
       if (!part || !conditions_.members.contains(found.member) || is_justified(found, *part, report.at))
         continue;
@@ -292,6 +302,7 @@ private:
   const fault_view present_;
   const fault_view recent_;
   comparison_counts& compared_;
+  const bool destroyed_files_;
   std::vector<report_defect> out_;
 };
 

@@ -7,6 +7,9 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/this_coro.hpp>
+#include <fmt/format.h>
+
+#include <fstream>
 
 namespace holdfast::chaos {
 
@@ -18,6 +21,19 @@ namespace {
 constexpr std::array<milliseconds, 3> tolerated{4s, 25s, 15s};
 constexpr milliseconds longest_decision = 90s;
 constexpr milliseconds read_limit = 3s;
+
+void save_reports(const std::vector<member_report>& reports, const std::filesystem::path& file) {
+  std::ofstream out(file, std::ios::app);
+  for (const auto& report : reports) {
+    if (report.source == report_source::metrics)
+      continue;
+    out << instant(now_ns()) << ", " << describe(report) << "\n";
+    for (const auto& one : report.findings)
+      out << fmt::format("  {} {}{}{}: {}\n    {}\n", one.severity, one.rule,
+                         one.member == 0 ? "" : fmt::format(" of member {}", one.member),
+                         one.cause.empty() ? "" : ", as a result of " + one.cause, one.what, one.remedy);
+  }
+}
 
 } // namespace
 
@@ -140,7 +156,10 @@ asio::awaitable<void> report_sampler::sample() {
   if (faults_.changed_at() != faults_changed_)
     co_return;
   record_.diagnosis.samples += reports.size();
+  const auto known = confirmed_.size();
   judge(report_defects(reports, record_.faults, conditions(), record_.diagnosis.compared));
+  if (confirmed_.size() > known)
+    save_reports(reports, cluster_.config().folder / "reports.txt");
   if (runs_commands && suspects_.empty()) {
     ++turn_;
     commands_due_ = now_ns() + 10s / 1ns;

@@ -45,6 +45,10 @@ constexpr milliseconds longest_recovery = 60s;
 } // namespace
 
 void fault_monitor::start(const asio::any_io_executor& executor) {
+  for (auto* one : cluster_.forms_itself() ? cluster_.enrolled()
+                                           : std::vector<member*>()) // as they were while they formed
+    record_.faults.push_back(
+        {.kind = fault_kind::paused, .member = one->number, .from = now_ns(), .until = now_ns()});
   asio::co_spawn(executor, run(), asio::detached);
 }
 

@@ -7,6 +7,7 @@
 #include "tools/chaos/faults/simulated_faults.hpp"
 #include "tools/chaos/faults/trust_faults.hpp"
 #include "tools/chaos/faults/vip_faults.hpp"
+#include "tools/chaos/rehearsal/upgrades.hpp"
 #include "tools/chaos/scenario/scenario_words.hpp"
 #include "util/http_status.hpp"
 
@@ -32,13 +33,13 @@ bool may_end_an_active(action_kind what) {
   static constexpr action_kind all[] = {kill,       term,        pause,       restart,  freeze, unplug,
                                         isolate,    power_cut,   reset,       transfer, forget, fail_disk,
                                         kill_guard, pause_guard, kill_keeper, yield,    actor,  fill,
-                                        slow_disk,  starve,      unplug_api};
+                                        slow_disk,  starve,      unplug_api,  upgrade,  downgrade};
   return std::find(std::begin(all), std::end(all), what) != std::end(all);
 }
 
 bool ends_process(action_kind what) {
   using enum action_kind;
-  static constexpr action_kind all[] = {kill, term, restart, power_cut, remove, replace, wipe, forget, start_empty};
+  static constexpr action_kind all[] = {kill, term, restart, power_cut, remove, replace, wipe, forget, start_empty, upgrade, downgrade};
   return std::find(std::begin(all), std::end(all), what) != std::end(all);
 }
 
@@ -290,6 +291,11 @@ asio::awaitable<std::string> nemesis::act_on(const action& what, member& one) {
     if (const bool serves = co_await cluster_.wait_serving(one, 30s); !serves)
       why += " it does not serve again";
     break;
+  case upgrade:
+  case downgrade:
+    why = co_await stop(one);
+    why += co_await start_on_release(cluster_, one, what.what == upgrade);
+    break;
   case remove:
     why = co_await cluster_.remove(one);
     break;
@@ -385,6 +391,9 @@ asio::awaitable<std::string> nemesis::act(const action& what, std::vector<member
   case add:
     why = co_await cluster_.add();
     break;
+  case finish_upgrade:
+    why = co_await finish_cluster_upgrade(cluster_);
+    break;
   case power_cut:
     cluster_.cut_power(whom);
     for (auto* one : whom)
@@ -432,6 +441,9 @@ asio::awaitable<timeline_event> nemesis::perform(action what) {
     whom = removed_ones(what.who);
   else if (aimed)
     whom = co_await resolve(what.who, patience_of(what, cluster_));
+  const bool found = !whom.empty();
+  if (aimed && is_upgrade_step(what.what))
+    whom = co_await upgrade_order(cluster_, std::move(whom), what.what == upgrade);
   if (!whom.empty())
     last_harmed_ = whom.front();
   corrects_clocks_ = corrects_clocks_ || (what.what == clock && what.drawn && std::chrono::abs(what.time) >= 1h);
@@ -450,7 +462,7 @@ asio::awaitable<timeline_event> nemesis::perform(action what) {
   }
   const auto blocked_before = cluster_.health().blocked.size();
   try {
-    if (aimed && whom.empty() && !may_be_nobody(what.who.kind))
+    if (aimed && !found && !may_be_nobody(what.who.kind))
       event.failure = "there is no such member";
     else
       event.failure = co_await act(what, whom, event.affected);

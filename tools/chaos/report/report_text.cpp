@@ -91,6 +91,8 @@ std::string summary_text(const run_outcome& run, const std::string& repeat) {
                          run.what.file.c_str(), static_cast<unsigned long long>(run.seed));
   if (!run.error.empty())
     out += "  the run did not finish: " + run.error + "\n";
+  if (!run.restored.empty())
+    out += "  started from the backup at " + run.restored + "\n";
   const auto& record = run.record;
   if (record.load_until > 0) {
     out += load_line(run);

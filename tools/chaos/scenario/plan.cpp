@@ -194,6 +194,16 @@ bool acts(const std::vector<step>& steps, const std::function<bool(action_kind)>
   });
 }
 
+std::vector<step> program_steps(const std::vector<step>& steps) {
+  std::vector<step> out;
+  for (const auto& one : steps) {
+    if (!one.command.empty())
+      out.push_back(one);
+    std::ranges::move(program_steps(one.body), std::back_inserter(out));
+  }
+  return out;
+}
+
 bool forces_promotion(const std::vector<step>& steps) {
   return std::any_of(steps.begin(), steps.end(), [](const step& one) {
     return (one.kind == step_kind::act && one.act.what == action_kind::promote && !one.act.word.empty()) ||
@@ -227,6 +237,9 @@ milliseconds shortest_time(const std::vector<step>& plan) {
 std::string obstacle_to_simulation(const scenario& what) {
   if (what.cluster.virtual_ip)
     return "a virtual IP needs the kernel's interfaces and timing";
+  if (const auto programs = program_steps(what.steps); !programs.empty())
+    return std::string(programs.front().kind == step_kind::run ? "'run'" : "'client'") + " in line " + std::to_string(programs.front().line) +
+           " starts a program that would not follow the virtual clock and network";
   for (const auto& row : action_words()) {
     if (!acts(what.steps, row.what))
       continue;
@@ -243,6 +256,8 @@ std::string missing_for(const scenario& what, const abilities& have) {
   const auto& steps = what.steps;
   if (!what.cluster.unsafe.empty() && !have.unsafe_daemon)
     return "needs the daemon with injected bugs (meson option unsafe_faults; --unsafe-daemon)";
+  if (!have.previous_daemon && acts(steps, is_upgrade_step))
+    return "an upgrade needs --previous, with the holdfastd that the members start on";
   if (have.simulation) {
     const auto obstacle = obstacle_to_simulation(what);
     return obstacle.empty() ? "" : "cannot be simulated: " + obstacle;

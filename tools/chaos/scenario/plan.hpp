@@ -7,7 +7,7 @@
 
 namespace holdfast::chaos {
 
-/// Repeats are written out and swarms drawn, so that only at, wait, until, act and liveness remain. The same scenario
+/// Repeats are written out and swarms drawn, so that only the other kinds of step remain. The same scenario
 /// and seed give the same plan on every machine. Throws scenario_error when it would have more than 100,000
 /// steps.
 [[nodiscard]] std::vector<step> make_plan(const scenario& what, std::uint64_t seed);
@@ -18,6 +18,9 @@ namespace holdfast::chaos {
 
 /// True when a step does a wanted action, at any depth.
 [[nodiscard]] bool acts(const std::vector<step>& steps, const std::function<bool(action_kind)>& wanted);
+
+/// The steps `run` and `client`, at any depth.
+[[nodiscard]] std::vector<step> program_steps(const std::vector<step>& steps);
 
 /// True when a standby is promoted by force, at any depth: two members may serve then, until they hear of each other.
 [[nodiscard]] bool forces_promotion(const std::vector<step>& steps);
@@ -34,6 +37,7 @@ struct abilities {
   bool clock_shift = false;
   bool cgroups = false;
   bool simulation = false; ///< it replaces root, strace and clock_shift
+  bool previous_daemon = false;
 };
 /// Empty if the scenario can be simulated.
 [[nodiscard]] std::string obstacle_to_simulation(const scenario& what);

@@ -1,4 +1,4 @@
-// What a scenario file says (the language is specified in docs/internals/chaos.md). Values only.
+// What a scenario file says (the language is specified in docs/reference/scenarios.md). Values only.
 #pragma once
 
 #include <chrono>
@@ -41,6 +41,7 @@ struct cluster_spec {
   bool boot = false;        ///< the members serve the boot port
   bool peers = false;       ///< the members form their cluster from identical settings
   std::vector<unsigned> member_disk_mib{}; ///< of the first members; the others have `disk_mib`, which is the largest
+  std::vector<std::string> options{};      ///< for every daemon
 };
 
 /// Operations on registers; the shares are relative weights.
@@ -181,6 +182,9 @@ enum class action_kind : std::uint8_t {
   mend_check,
   stall,
   start_empty,
+  upgrade,
+  downgrade,
+  finish_upgrade,
 };
 
 struct action {
@@ -216,7 +220,7 @@ struct swarm_spec {
   std::vector<std::string> faults;
 };
 
-enum class step_kind : std::uint8_t { at, wait, until, act, repeat, swarm, liveness };
+enum class step_kind : std::uint8_t { at, wait, until, act, repeat, swarm, liveness, run, client };
 struct step {
   step_kind kind = step_kind::wait;
   milliseconds time{0}; ///< at, wait; the deadline of until and liveness
@@ -226,6 +230,7 @@ struct step {
   std::vector<step> body;
   swarm_spec swarm; ///< liveness uses only its faults
   unsigned line = 0;
+  std::vector<std::string> command{}; ///< run, client
 };
 
 enum class expectation_kind : std::uint8_t {
@@ -260,6 +265,7 @@ struct scenario {
   admin_spec admin{};
   etcd_spec etcd{};
   trusting_admin_spec trusting{};
+  unsigned lock_clients = 0; ///< of the native lock, and as many of the etcd lock
 };
 
 /// "file:line:column: expected X, found Y".

@@ -122,6 +122,13 @@ unsigned line_reader::take_number(unsigned least, unsigned most, std::string_vie
   return value;
 }
 
+unsigned line_reader::take_size(unsigned least_kib, unsigned most_kib) {
+  constexpr unsigned kib_in_mib = 1024;
+  if (!done() && words_[at_].text.ends_with("MiB") && most_kib >= kib_in_mib)
+    return take_number((least_kib + kib_in_mib - 1) / kib_in_mib, most_kib / kib_in_mib, "MiB") * kib_in_mib;
+  return take_number(least_kib, most_kib, "KiB");
+}
+
 milliseconds line_reader::take_time(bool may_be_signed) {
   const std::string expected = may_be_signed ? "a time with its sign, such as +90s, -30s or +31d"
                                              : "a duration such as 250ms, 2s or 5min";

@@ -36,6 +36,8 @@ public:
   /// One of `a|b|c`.
   [[nodiscard]] std::string take_one_of(std::string_view choices);
   [[nodiscard]] unsigned take_number(unsigned least, unsigned most, std::string_view suffix = "");
+  /// In KiB. It may be written in KiB or MiB.
+  [[nodiscard]] unsigned take_size(unsigned least_kib, unsigned most_kib);
   [[nodiscard]] milliseconds take_time(bool may_be_signed = false);
   [[nodiscard]] target take_target();
   void end() const;

@@ -60,7 +60,9 @@ private:
         {"wait", &parser::take_wait},         {"repeat", &parser::take_repeat},
         {"end", &parser::take_end},           {"swarm", &parser::take_swarm},
         {"expect", &parser::take_expect},     {"admin", &parser::take_admin},
-        {"etcd", &parser::take_etcd},         {"liveness", &parser::take_liveness}};
+        {"etcd", &parser::take_etcd},         {"liveness", &parser::take_liveness},
+        {"options", &parser::take_options},   {"locks", &parser::take_locks},
+        {"run", &parser::take_run},           {"client", &parser::take_client}};
     for (const auto& [word, take] : directives) {
       if (words.next_is(word)) {
         words.take_exactly(word);
@@ -103,7 +105,7 @@ private:
         c.virtual_ip = form != "load-balanced";
         c.several_ips = form == "several";
       } else if (what == "log-limit")
-        c.log_limit_kib = words.take_number(64, 1024 * 1024, "KiB");
+        c.log_limit_kib = words.take_size(64, 1024 * 1024);
       else if (what == "unsafe")
         c.unsafe =
             words.take_one_of("skip-fsync|stale-read|lone-vote|endless-lease|address-stays|address-missing|"
@@ -175,7 +177,7 @@ private:
       if (what == "clients")
         into.clients = words.take_number(1, 64);
       else if (what == "size")
-        into.size_kib = words.take_number(1, 512, "KiB");
+        into.size_kib = words.take_size(1, 512);
       else
         into.rate = words.take_number(0, 10'000);
     }
@@ -193,7 +195,7 @@ private:
       else if (what == "rate")
         f.rate = words.take_number(0, 10'000);
       else if (what == "size")
-        f.largest_kib = words.take_number(1, 64, "MiB") * 1024;
+        f.largest_kib = words.take_size(1, 64 * 1024);
       else
         (what == "small"   ? f.small
          : what == "large" ? f.large
@@ -213,7 +215,7 @@ private:
       if (what == "rate")
         etcd.rate = words.take_number(1, 10'000);
       else if (what == "ballast")
-        etcd.ballast_kib = words.take_number(1, 1024, "KiB");
+        etcd.ballast_kib = words.take_size(1, 1024);
       else if (what == "watchers")
         etcd.watchers = words.take_number(2, 64); // they are compared with each other
       else
@@ -262,6 +264,31 @@ private:
       out += (out.empty() ? "" : "|") + std::string(word);
     return out;
   }
+
+  void take_options(line_reader& words) {
+    auto& options = out_.cluster.options;
+    do {
+      options.push_back(words.take("an option of holdfastd"));
+      if (const auto why = why_option_is_refused(options); !why.empty())
+        words.fail_at_last("another option (" + why + ")");
+    } while (!words.done());
+  }
+
+  void take_locks(line_reader& words) {
+    words.take_exactly("clients");
+    out_.lock_clients = words.take_number(2, 64); // they compete with each other
+    out_.cluster.etcd = true;
+  }
+
+  void take_program(line_reader& words, step_kind kind) {
+    auto& command = add(kind, words).command;
+    do
+      command.push_back(words.take("a program"));
+    while (!words.done());
+    out_.cluster.etcd = true;
+  }
+  void take_run(line_reader& words) { take_program(words, step_kind::run); }
+  void take_client(line_reader& words) { take_program(words, step_kind::client); }
 
   void take_patience(line_reader& words) { out_.patience = words.take_time(); }
 
@@ -372,7 +399,7 @@ private:
       fresh.word = words.take_one_of(
           "linearizable|no-lost-write|one-writer|one-leader|one-holder|no-holder|no-lost-file|"
           "right-bytes|equal-trees|whole-files|etcd-serializable|etcd-leases|etcd-watches|"
-          "no-false-blame|no-silence|agreement|true-permission|safe-advice|any");
+          "one-lock-holder|growing-tokens|no-false-blame|no-silence|agreement|true-permission|safe-advice|any");
     } else {
       fresh.kind = expectation_kind::no_failed;
     }

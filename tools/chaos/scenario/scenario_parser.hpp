@@ -1,4 +1,4 @@
-// Reads the scenario language (docs/internals/chaos.md). Pure; any thread.
+// Reads the scenario language (docs/reference/scenarios.md). Pure; any thread.
 #pragma once
 
 #include "tools/chaos/scenario/scenario.hpp"

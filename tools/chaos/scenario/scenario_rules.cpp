@@ -18,10 +18,9 @@ public:
     check_trusting_admins();
     const bool may_lose_writes =
         forces_promotion(what_.steps) || std::ranges::count(what_.admin.commands, admin_command::promote) > 0;
-    if (what_.etcd.clients > 0 && may_lose_writes)
-      refuse(
-          1,
-          "no 'promote … forced' and no 'admin … promote' with 'etcd', whose checkers allow no lost write");
+    if (what_.etcd.clients + what_.lock_clients > 0 && may_lose_writes)
+      refuse(1, "no 'promote … forced' and no 'admin … promote' with 'etcd' or 'locks', whose checkers allow "
+                "no lost write");
   }
 
 private:
@@ -104,6 +103,8 @@ private:
     const bool waits = one.kind == step_kind::until && one.condition == condition_kind::in_sync;
     if (!c.standby && (waits || (one.kind == step_kind::act && moves)))
       refuse(one.line, "'cluster standby …' for 'promote', 'yield' and 'in-sync'");
+    if (c.standby && one.kind == step_kind::act && one.act.what == action_kind::finish_upgrade)
+      refuse(one.line, "no 'finish-upgrade': a pair uses the new format at once");
     if (!c.peers && one.kind == step_kind::act && one.act.what == action_kind::start_empty)
       refuse(one.line, "'cluster peers …' for 'start-empty'");
     if (c.standby && std::ranges::count(one.swarm.faults, "member") > 0)
@@ -120,6 +121,30 @@ private:
 };
 
 } // namespace
+
+std::string why_option_is_refused(const std::vector<std::string>& words) {
+  const auto name = words.back().substr(0, words.back().find('='));
+  const auto is_one_of = [&name](std::initializer_list<std::string_view> names) {
+    return std::ranges::count(names, name) > 0;
+  };
+  if (is_one_of({"--heartbeat", "--election-timeout", "--lease", "--timing"}))
+    return "the statement 'timing' sets the timeouts";
+  if (is_one_of({"--base-root", "--wal-root", "--file-root", "--plugin-root", "--user"}))
+    return "each member gets directories of its own";
+  if (is_one_of({"--static-ip", "--listen", "--api-port", "--consensus-port", "--etcd-port", "--drp-id",
+                 "--dial-map"}))
+    return "the runner chooses the names, addresses and ports";
+  if (name.starts_with("--ha-") && !is_one_of({"--ha-sync", "--ha-sync-wait", "--ha-signals"}))
+    return "the statement 'cluster' says how the members meet";
+  if (name == "--admin-password-file")
+    return "the runner's clients use the default password";
+  const auto level = words.size() > 1 && words[words.size() - 2] == "--log-level"
+                         ? "--log-level=" + words.back()
+                         : words.back();
+  if (name == "--log-format" || level == "--log-level=warn" || level == "--log-level=error")
+    return "the checkers read the logs, as text and at the level info";
+  return {};
+}
 
 void check_statements_fit(const scenario& what) {
   scenario_rules(what).check();

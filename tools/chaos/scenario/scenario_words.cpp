@@ -85,6 +85,9 @@ constexpr auto table = std::to_array<action_word>({
     {"fail-check", fail_check, "WHO", false, "its --health-check exits with 1 from now on"},
     {"mend-check", mend_check, "WHO", false, "end of fail-check"},
     {"stall", stall, "WHO by TIME", false, "one of its threads does not run for TIME (needs --simulate)"},
+    {"upgrade", upgrade, "WHO", false, "restart it on the daemon under test, the active member last (needs --previous)"},
+    {"downgrade", downgrade, "WHO", false, "restart it on the daemon of --previous again"},
+    {"finish-upgrade", finish_upgrade, "", false, "as 'holdfast ha upgrade --finish'"},
 });
 
 struct condition_word {
@@ -139,7 +142,7 @@ action_kind find_swarm_action(std::string_view fault) {
 
 std::string_view fault_name(const action& what) {
   static constexpr action_kind repairs[] = {resume, start, thaw, feed, heal, empty, mend_disk, mend_check};
-  if (std::ranges::count(repairs, what.what) > 0 || (what.what == actor && what.word == "resume") ||
+  if (std::ranges::count(repairs, what.what) > 0 || is_upgrade_step(what.what) || (what.what == actor && what.word == "resume") ||
       (what.what == clock && what.time.count() == 0))
     return {};
   if (what.drawn && what.what == clock && std::chrono::abs(what.time) >= std::chrono::hours(1))
@@ -176,6 +179,10 @@ bool is_network_fault(action_kind what) {
                                         reset,      cap,       delay,      jitter, reorder,   duplicate,
                                         hold_queue, block_api, unplug_api, mtu};
   return std::find(std::begin(all), std::end(all), what) != std::end(all);
+}
+
+bool is_upgrade_step(action_kind what) {
+  return what == upgrade || what == downgrade || what == finish_upgrade;
 }
 
 bool harms_guard(action_kind what) {

@@ -28,10 +28,11 @@ struct action_word {
 
 /// The action that begins a swarm's fault; `member` stands for add.
 [[nodiscard]] action_kind find_swarm_action(std::string_view fault);
-/// The kind under which a fault is counted, which for a drawn one is the swarm's word. Empty for an action that ends a fault.
+/// The kind under which a fault is counted, which for a drawn one is the swarm's word. Empty for a repair, and for a step of an upgrade.
 [[nodiscard]] std::string_view fault_name(const action& what);
 /// True for a fault of the links between members; heal undoes it.
 [[nodiscard]] bool is_network_fault(action_kind what);
+[[nodiscard]] bool is_upgrade_step(action_kind what);
 /// True for an action against the processes that guard the virtual address.
 [[nodiscard]] bool harms_guard(action_kind what);
 /// True for an action that is only possible between namespaces. A proxy on loopback sees streams and not

@@ -6,6 +6,7 @@
 #include "tools/chaos/checks/files.hpp"
 #include "tools/chaos/checks/holders.hpp"
 #include "tools/chaos/checks/leader_log.hpp"
+#include "tools/chaos/checks/locks.hpp"
 #include "tools/chaos/checks/status_report.hpp"
 #include "tools/chaos/client/etcd_history.hpp"
 #include "tools/chaos/client/history.hpp"
@@ -89,6 +90,7 @@ struct run_record {
   std::vector<lasting_fault> faults;
   std::vector<logged_finding> findings;
   diagnosis_record diagnosis;
+  std::vector<lock_hold> locks;
   std::size_t single_copies = 0; ///< additions that a node of a pair acknowledged alone
 };
 
