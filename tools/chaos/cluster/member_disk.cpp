@@ -12,6 +12,7 @@
 #include <stdexcept>
 #include <sys/ioctl.h>
 #include <sys/mount.h>
+#include <sys/stat.h>
 #include <thread>
 
 namespace holdfast::chaos {
@@ -100,14 +101,22 @@ void member_disk::grow_to(unsigned mib) {
 }
 
 void member_disk::cut() {
+  if (how_.kind != disk_kind::image) // the call below would stop the file system of the host
+    return;
   if (!how_.program.empty())
     return program_.signal(SIGTERM);
   const net::unique_fd root(::open(root_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  struct stat disk {};
+  struct stat host {};
+  if (::fstat(root.get(), &disk) != 0 || ::stat(beside(".img").c_str(), &host) != 0 || disk.st_dev == host.st_dev)
+    throw std::runtime_error("cannot cut the disk at " + root_.string() + ": its image is not mounted");
   if (::ioctl(root.get(), shut_down, &without_journal) != 0)
     throw std::runtime_error("cannot cut the disk at " + root_.string() + ": " + std::strerror(errno));
 }
 
 void member_disk::restore() {
+  if (how_.kind != disk_kind::image)
+    return;
   const auto image = beside(".img");
   const auto copy = beside(".cut");
   if (how_.program.empty()) // what the file system still has in memory must not get into it

@@ -35,7 +35,7 @@ public:
   member_disk& operator=(const member_disk&) = delete;
   member_disk(member_disk&&) = delete;
 
-  /// Cuts the power: from now on nothing reaches the disk any more (disk image). Does not wait.
+  /// Cuts the power: from now on nothing reaches the disk any more. Only an image has a power to cut. Does not wait.
   void cut();
   /// Mounts what is left on the disk. Call it after cut(), when no file of the disk is open any more.
   void restore();
