@@ -11,9 +11,12 @@ msg::link_summary consensus_impl::link_to(raft::node_id member, bool heard) cons
   if (row != measured_links_.end())
     out.quality = row->quality;
   auto& condition = out.quality.condition;
+  // Loss delays digests by seconds. But the kernel of a member that hangs goes on losing packets too.
+  const bool is_delayed =
+      condition == lossy && digests_.of(member, now(), std::chrono::seconds(7)) != nullptr;
   if (!peers_.contains(member))
     out.quality = {condition == blocked ? blocked : down};
-  else if (!heard && condition != lossy)
+  else if (!heard && !is_delayed)
     condition = silent;
   else if (!works(condition))
     condition = up;

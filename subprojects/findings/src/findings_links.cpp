@@ -6,7 +6,6 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <functional>
 #include <map>
 
 namespace holdfast::findings {
@@ -37,15 +36,8 @@ bool fails_one_way(const msg::link_health& link) {
          link.quality.condition == msg::link_condition::one_way;
 }
 
-/// A silent link is faulty only if a third member hears the other end, which may otherwise hang. Behind a TCP proxy, a link
-/// stays silent for as long as it is cut.
-bool is_faulty(const std::vector<examined_member>& members, const msg::link_health& link) {
-  const auto hears_other_end = [&link](const examined_member& one) {
-    return is_in_reach(one) && works(link_of(one, link.consensus_id).quality.condition);
-  };
-  return is_broken(link.quality.condition) || fails_one_way(link) ||
-         (link.quality.condition == msg::link_condition::silent &&
-          std::ranges::any_of(members, hears_other_end));
+bool is_faulty(const msg::link_health& link) {
+  return is_broken(link.quality.condition) || fails_one_way(link);
 }
 
 bool is_lossy(const msg::link_health& link) {
@@ -55,8 +47,7 @@ bool is_lossy(const msg::link_health& link) {
 /// The pairs for which `test` holds in either direction. Each begins at the member with more such links, or else at one that
 /// is not `spared`.
 std::vector<member_pair> pairs_where(const std::vector<examined_member>& members,
-                                     const std::function<bool(const msg::link_health&)>& test,
-                                     const std::string& spared) {
+                                     bool (*test)(const msg::link_health&), const std::string& spared) {
   std::vector<member_pair> out;
   std::map<std::string, int> counts;
   for (const auto& from : members) {
@@ -115,8 +106,7 @@ std::string witnesses_of(const std::vector<examined_member>& members, const std:
 }
 
 void look_at_broken_links(const std::vector<examined_member>& members, std::vector<finding>& out) {
-  auto pairs = pairs_where(
-      members, [&members](const auto& link) { return is_faulty(members, link); }, "");
+  auto pairs = pairs_where(members, is_faulty, "");
   for (auto& pair : pairs) {
     if (fails_one_way(pair.back) && !fails_one_way(pair.there))
       pair.reverse();

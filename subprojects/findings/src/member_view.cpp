@@ -96,6 +96,32 @@ std::pair<std::vector<bool>, std::vector<bool>> find_sides(const std::vector<exa
   return {heard, largest};
 }
 
+/// Whether that member is known to send messages, because it says so itself or another member hears them.
+bool is_sending(const examined_member& member, const std::vector<examined_member>& members) {
+  const auto& health = member.health;
+  const auto runs = [&health](msg::part actor) {
+    return !health.is_unresponsive(actor) && !has_actor_finding(health, actor);
+  };
+  const auto hears_it = [&member](const examined_member& one) {
+    return one.error.empty() && works(link_of(one, member.id).quality.condition);
+  };
+  return (has_responded(member) && runs(msg::part::consensus) && runs(msg::part::links)) ||
+         std::ranges::any_of(members, hears_it);
+}
+
+/// A silent link is broken unless the member at its other end may hang. Behind a TCP proxy, it stays open for as long as it is cut.
+void break_silent_links(std::vector<examined_member>& members) {
+  for (const auto& to : members) {
+    if (!is_sending(to, members))
+      continue;
+    for (auto& from : members) {
+      const auto row = std::ranges::find(from.health.links, to.id, &msg::link_health::consensus_id);
+      if (row != from.health.links.end() && link_of(from, to.id).quality.condition == link_condition::silent)
+        row->quality.condition = link_condition::down;
+    }
+  }
+}
+
 } // namespace
 
 msg::link_health link_of(const examined_member& from, const std::string& to) {
@@ -123,6 +149,7 @@ msg::link_health link_of(const examined_member& from, const std::string& to) {
 }
 
 std::vector<examined_member> with_digests(std::vector<examined_member> members) {
+  break_silent_links(members);
   if (members.empty() || members.front().own_view)
     return members;
   for (auto& member : members) {

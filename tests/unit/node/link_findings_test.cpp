@@ -134,12 +134,16 @@ TEST_CASE_FIXTURE(link_world, "a member that receives nothing is cut off, and it
   CHECK(found.front().what.starts_with("is running, but cut off"));
 }
 
-TEST_CASE_FIXTURE(link_world, "a silent link is down if a third member hears its other end") {
+TEST_CASE_FIXTURE(link_world, "a silent link is down if its other end is known to send") {
   faults["bc"] = faults["cb"] = {link_condition::silent};
   check_all_say("c cannot reach b; a reaches both");
-  faults = {{"ac", {link_condition::silent}}, {"bc", {link_condition::silent}}}; // c hangs
-  for (const auto& found : found_by_doctor())
-    CHECK(found.rule->id != "link-down");
+  faults = {{"ac", {link_condition::silent}}, {"bc", {link_condition::silent}}};
+  const auto hanging = found_in(findings::seen_from(health_of("a", "ab"), {}));
+  REQUIRE(hanging.size() == 1);
+  CHECK(hanging.front().remedy.find("frozen") != std::string::npos);
+  for (const auto& found :
+       {found_in(findings::seen_from(health_of("c"), {})), found_by_doctor()}) // it runs, and nobody hears it
+    CHECK_FALSE(found.empty());
 }
 
 TEST_CASE_FIXTURE(link_world, "a stalled member is not called running once its port refuses connections") {
