@@ -2,7 +2,9 @@
 
 #include "actors/cluster/commands/removal_plan.hpp"
 #include "actors/cluster/commands/settings_plans.hpp"
+#include "actors/cluster/operation/stop_checks.hpp"
 #include "actors/cluster/own_record.hpp"
+#include "actors/runtime/clock.hpp"
 #include "store/backup_record.hpp"
 #include "util/log_line.hpp"
 
@@ -14,6 +16,7 @@ using namespace std::chrono_literals;
 awaitable<msg::cluster_answer> member_commands::remove(msg::remove_member call) {
   // Fixed by the first view, so that a node that returns meanwhile under the same ConsensusID stays.
   std::optional<removal_target> target;
+  const auto asked = runtime::clock::now();
   const auto named = co_await held_.last_name();
   const auto plan = [&](const cluster_view& now) {
     if (const auto* found = find_member_to_remove(now.records, call.who); found != nullptr && !target)
@@ -24,8 +27,16 @@ awaitable<msg::cluster_answer> member_commands::remove(msg::remove_member call) 
     if (now.is_active() && std::ranges::count(now.status.replicas, id, &msg::replica::id) > 0) {
       held_.watch(now.store.get(), now.status);
       const auto floor = held_.vote_floor_index();
-      target->obstacles =
-          msg::obstacles_to_remove(held_.replicas(now.status, std::max(named, floor.value_or(0))), id);
+      auto members = held_.replicas(now.status, std::max(named, floor.value_or(0)));
+      target->obstacles = msg::obstacles_to_remove(members, id);
+      // A link that broke a moment ago still looks well, and the member may be all that connects the others.
+      require_current(members, now.status,
+                      std::chrono::duration_cast<std::chrono::milliseconds>(runtime::clock::now() - asked),
+                      0);
+      const auto unconfirmed = msg::obstacles_to_remove(std::move(members), id);
+      const auto quorum = std::ranges::find(unconfirmed, msg::obstacle::kind::quorum, &msg::obstacle::what);
+      if (quorum != unconfirmed.end() && target->obstacles.empty())
+        target->obstacles.push_back({.text = quorum->text});
       if (!floor && target->obstacles.empty())
         target->obstacles.push_back(
             {.text = "The voting members or the active one changed less than a second ago"});

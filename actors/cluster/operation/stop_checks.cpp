@@ -21,18 +21,6 @@ constexpr auto catch_up_time = 2s;
 constexpr auto link_report_time = 2300ms;
 constexpr auto relay_margin = 400ms;
 
-/// A member counts only if it has responded within `silence`, and has the log up to `index`.
-void require_current(std::vector<msg::replica>& members, const msg::consensus_status& leader,
-                     std::chrono::milliseconds silence, std::uint64_t index) {
-  for (auto& one : members) {
-    if (one.id == leader.node_id)
-      continue;
-    const auto row = std::ranges::find(leader.progress, one.id, &msg::member_progress::id);
-    one.responds = one.responds && row != leader.progress.end() && row->silent_ms < silence.count();
-    one.stores = one.stores && one.responds && row->match >= index && !row->snapshot;
-  }
-}
-
 bool has_safe_successor(std::vector<msg::replica> members, const msg::consensus_status& leader) {
   // A member that keeps reconnecting looks present to an operator, although it stores nothing.
   for (const auto& row : leader.progress) {
@@ -47,6 +35,17 @@ bool has_safe_successor(std::vector<msg::replica> members, const msg::consensus_
 }
 
 } // namespace
+
+void require_current(std::vector<msg::replica>& members, const msg::consensus_status& leader,
+                     std::chrono::milliseconds silence, std::uint64_t index) {
+  for (auto& one : members) {
+    if (one.id == leader.node_id)
+      continue;
+    const auto row = std::ranges::find(leader.progress, one.id, &msg::member_progress::id);
+    one.responds = one.responds && row != leader.progress.end() && row->silent_ms < silence.count();
+    one.stores = one.stores && one.responds && row->match >= index && !row->snapshot;
+  }
+}
 
 awaitable<std::vector<std::string>> stop_checks::reasons_against(std::string raft_id, bool destroy) {
   const auto asked = runtime::clock::now();

@@ -8,6 +8,10 @@
 
 namespace holdfast::cluster {
 
+/// A member counts only if it has responded within `silence`, and has the log up to `index`.
+void require_current(std::vector<msg::replica>& members, const msg::consensus_status& leader,
+                     std::chrono::milliseconds silence, std::uint64_t index);
+
 class stop_checks : cluster_part {
 public:
   stop_checks(const cluster_tools& with, file_calls& held) : cluster_part(with), held_(held) {}
