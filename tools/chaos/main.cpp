@@ -106,6 +106,8 @@ std::string replay_command(const arguments& given, const scenario& what) {
     if (!path.empty())
       out += flag + shell_path(fs::absolute(path));
   }
+  if (!given.backup.empty()) // a failed run leaves a copy of the site's secrets there
+    out += " --keep " + shell_path(fs::absolute(given.keep));
   return out + (given.report_times ? " --report-times " : " ") + shell_path(fs::absolute(what.file));
 }
 
@@ -133,6 +135,8 @@ int run_one(const arguments& given, const scenario& what, const fs::path& folder
   auto summary = summary_text(run, repeat);
   if (options.simulated != nullptr) {
     boost::replace_all(summary, simulation::run_path, given.keep); // the folder is copied there after the run
+    if (!given.backup.empty())
+      boost::replace_all(summary, given.backup, fs::read_symlink(given.backup).string());
     auto history = json_lines(run);
     history.erase(history.rfind("{\"kind\":\"verdict\"")); // that line has the path of the scenario
     summary += simulation::fingerprint(*options.simulated, history, folder);

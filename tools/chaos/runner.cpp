@@ -27,6 +27,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <cstring>
 #include <filesystem>
 
 namespace holdfast::chaos {
@@ -99,6 +100,8 @@ private:
     expect_success(true);
     if (!options_.previous_daemon.empty())
       versions_ = {version_of(options_.previous_daemon), version_of(cluster_.config().daemon)};
+    if (::strverscmp(versions_.first.c_str(), versions_.second.c_str()) > 0)
+      throw std::runtime_error("--previous has the version " + versions_.first + ", which is newer than the " + versions_.second + " of --daemon");
     if (!options_.backup.empty()) {
       cluster_.begin_step(1h); // a backup may have any size
       out_.restored = co_await restore_backup(cluster_, options_.backup, options_.recovery_key);
@@ -209,7 +212,7 @@ private:
   void give_verdict() {
     auto rehearsed = programs_.checks();
     if (!options_.previous_daemon.empty())
-      rehearsed.push_back(judge_upgrade(out_.record, versions_.first, versions_.second));
+      rehearsed.push_back(judge_upgrade(what_, out_.record, versions_.first, versions_.second));
     out_.verdict = judge(what_, out_.record, final_.members(), troubles_, options_.times, rehearsed);
     out_.verdict.figures.insert(out_.verdict.figures.end(), waits_.begin(), waits_.end());
   }
@@ -284,9 +287,12 @@ private:
       check_status_after(event.what);
       out_.record.events.push_back(event);
       tell(event);
-      if (!event.failure.empty() && !what.drawn && !is_upgrade_step(what.what))
-        troubles_.push_back(what_.file + ":" + std::to_string(one.line) + ": expected '" + to_text(one.act) +
-                            "' to be done at " + instant(event.at) + ": " + event.failure);
+      if (event.failure.empty() || what.drawn)
+        co_return;
+      troubles_.push_back(what_.file + ":" + std::to_string(one.line) + ": expected '" + to_text(one.act) +
+                          "' to be done at " + instant(event.at) + ": " + event.failure);
+      if (is_upgrade_step(what.what)) // a member that cannot run its daemon would hold up every later wait
+        throw std::runtime_error(troubles_.back());
     }
   }
 

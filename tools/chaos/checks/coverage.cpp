@@ -193,7 +193,7 @@ std::vector<skipped_check> skipped_checks(const scenario& what, const run_record
   skip_if(what.etcd.clients > 0 && run.etcd.has_other_writers, "etcd-serializable",
           "whether every revision has a known cause, because locks, programs or a backup also use etcd");
   skip_if(what.lock_clients == 0, "one-lock-holder, growing-tokens", "no 'locks' statement");
-  skip_if(what.admin.clients == 0, "no-500, really-done", "no 'admin' statement");
+  skip_if(what.admin.clients == 0, "no-500, really-done", "no 'admin' statement with clients");
   const auto& status = run.status;
   skip_if(what.admin.clients > 0 || what.trusting.any(), "true-status",
           "while administrators change the cluster");

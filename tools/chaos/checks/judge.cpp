@@ -80,7 +80,7 @@ check_result judge_additions(const run_record& run, const std::vector<member_sta
   }
   return finish("no-lost-write",
                 std::to_string(run.set.size()) + " in sets and " + std::to_string(run.appended.size()) +
-                    " in lists, read back on " + std::to_string(members.size()) + " members",
+                    " in lists, read back on " + std::to_string(std::ranges::count_if(members, &member_state::reached)) + " members",
                 std::move(details));
 }
 
@@ -443,7 +443,7 @@ judged judge(const scenario& what, const run_record& run, const std::vector<memb
     else
       out.checks.push_back(judge_expectation(one, run, out.failovers));
   }
-  mark_inconclusive(out, what, run, members.size());
+  mark_inconclusive(out, what, run, static_cast<std::size_t>(std::ranges::count_if(members, &member_state::reached)));
   if (must_fail.empty()) {
     out.passed =
         std::all_of(out.checks.begin(), out.checks.end(), [](const auto& one) { return one.passed; });

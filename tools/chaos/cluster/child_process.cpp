@@ -157,7 +157,8 @@ std::filesystem::path program_path(const std::string& name) {
   const char* variable = std::getenv("PATH");
   std::istringstream folders(variable == nullptr || name.find('/') != std::string::npos ? "" : variable);
   for (std::string folder; std::getline(folders, folder, ':');) {
-    if (const auto path = std::filesystem::path(folder) / name; std::filesystem::exists(path))
+    std::error_code unreadable;
+    if (const auto path = std::filesystem::path(folder) / name; std::filesystem::exists(path, unreadable))
       return std::filesystem::absolute(path);
   }
   return std::filesystem::absolute(name);

@@ -19,6 +19,10 @@ std::string take_file(const std::string& path) {
   return out;
 }
 
+std::string api_url(const cluster& of, const member& one) {
+  return "https://" + one.address + ":" + std::to_string(of.place(one).port);
+}
+
 } // namespace
 
 std::string cli_result::failure() const {
@@ -31,10 +35,6 @@ bool has_hosts(cluster& of) {
   return of.config().simulated != nullptr || of.net() != nullptr;
 }
 
-std::string api_url(const cluster& of, const member& one) {
-  return "https://" + one.address + ":" + std::to_string(of.place(one).port);
-}
-
 asio::awaitable<cli_result> run_cli(cluster& on, cli_call call) {
   static unsigned calls = 0;
   const auto files = (on.config().folder / ("cli-" + std::to_string(++calls))).string();
@@ -42,9 +42,11 @@ asio::awaitable<cli_result> run_cli(cluster& on, cli_call call) {
   what.command.insert(what.command.end(), call.words.begin(), call.words.end());
   what.errors = files + ".err";
   what.inherits_environment = false;
-  what.environment = {"RS_ENDPOINT=" + api_url(on, *call.at), "RS_BASE_ROOT=" + call.at->root.string()};
+  // Without an endpoint, the command finds the daemon on loopback, from where alone the owner's credential is accepted.
+  what.environment = {"RS_BASE_ROOT=" + call.at->root.string()};
   if (!call.as_owner)
-    what.environment.push_back(std::string("RS_KEY=rocketskates:") + api_password);
+    what.environment.insert(what.environment.end(), {"RS_ENDPOINT=" + api_url(on, *call.at),
+                                                     std::string("RS_KEY=rocketskates:") + api_password});
   if (on.config().simulated != nullptr)
     what.environment.push_back(std::string(simulation::host_setting) + std::to_string(call.at->number));
   else if (on.net() != nullptr)

@@ -24,7 +24,6 @@ struct cli_result {
 
 /// False where members are only addresses on loopback, so that a command cannot share the faults of a member's links.
 [[nodiscard]] bool has_hosts(cluster& of);
-[[nodiscard]] std::string api_url(const cluster& of, const member& one);
 
 asio::awaitable<cli_result> run_cli(cluster& on, cli_call call);
 

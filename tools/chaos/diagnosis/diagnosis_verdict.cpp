@@ -10,7 +10,7 @@ namespace {
 
 void judge_findings(const scenario& what, const diagnosis_record& record, judged& out) {
   constexpr std::array compared{"reports", "faults that a member could know of", "pairs of reports"};
-  constexpr std::array lacking{"no report was read, because the faults kept changing",
+  constexpr std::array lacking{"no report was read, because the cluster was never left alone for long enough",
                                "no fault lasted that a member must know of",
                                "no two reports were comparable"};
   for (std::size_t at = 0; at < compared.size(); ++at) {

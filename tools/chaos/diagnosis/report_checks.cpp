@@ -193,11 +193,13 @@ private:
     const auto part = blaming_rules.find(found.rule);
     if (part == blaming_rules.end())
       return fault.kind == fault_kind::full_disk && found.rule == "space-low" && found.member == fault.member;
-    // A warning about a member's disk or clock does not say that it is gone.
-    const bool is_local = part->second == blamed::disk_space || part->second == blamed::clock;
+    // A warning about a member's disk, clock or links does not say that it is gone.
+    const bool is_gone = fault.kind == fault_kind::down || fault.kind == fault_kind::paused;
+    const bool is_other = part->second == blamed::disk_space || part->second == blamed::clock ||
+                          (is_gone && part->second == blamed::link);
     const bool fits = fault.kind == fault_kind::full_disk     ? part->second == blamed::disk_space
                       : fault.kind == fault_kind::wrong_clock ? part->second == blamed::clock
-                                                              : !is_local;
+                                                              : !is_other;
     return fits && (names_member(found, fault.member) ||
                     (fault.kind == fault_kind::blocked && names_member(found, fault.other)));
   }

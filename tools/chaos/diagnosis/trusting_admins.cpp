@@ -184,7 +184,7 @@ asio::awaitable<void> trusting_admins::follow_remedies() {
         continue;
       co_await reports_.await_decision();
       const auto held = co_await take_turn();
-      if (stopping_ || !host.enrolled)
+      if (stopping_ || std::ranges::count(running_members(), &host) == 0)
         break;
       co_await run_remedy(host, command);
       repeat_at[command.words] = now_ns() + 20s / 1ns;

@@ -12,6 +12,7 @@
 #include <csignal>
 #include <cstring>
 #include <fstream>
+#include <sstream>
 
 namespace holdfast::chaos {
 
@@ -77,11 +78,15 @@ asio::awaitable<std::string> restore_backup(cluster& into, std::string backup, s
   cli_call restore{{"restore", backup, "--base-root", first.root.string(), "--trial"}, &first, true, 24h};
   if (!recovery_key.empty())
     restore.words.insert(restore.words.end(), {"--recovery-key", recovery_key});
-  auto restored = co_await run_cli(into, std::move(restore));
+  const auto restored = co_await run_cli(into, std::move(restore));
   if (restored.status != 0) {
-    restored.errors.resize(
-        std::min(restored.errors.size(), restored.errors.find("; --partial"))); // no option of this tool
-    throw std::runtime_error("the backup " + backup + " cannot be restored: " + restored.failure());
+    const bool has_other_advice = restored.errors.find("--partial") != std::string::npos;
+    throw std::runtime_error(
+        "the backup " + backup + " cannot be restored: " + restored.failure() +
+        (has_other_advice
+             ? "\n--partial and --to are options of `holdfast restore`: to use them, restore a spare node, "
+               "and rehearse with a backup of that"
+             : ""));
   }
   first.standalone = true;
   into.start(first);
@@ -97,7 +102,12 @@ asio::awaitable<std::string> restore_backup(cluster& into, std::string backup, s
   for (const auto end = into.deadline(20s); first.process.running() && now_ns() < end;)
     co_await sleep_for(10ms);
   first.standalone = false;
-  co_return restored.output.substr(0, restored.output.find('\n'));
+  std::istringstream lines(restored.output + restored.errors);
+  std::string out;
+  std::getline(lines, out);
+  for (std::string line; std::getline(lines, line);)
+    out += line.starts_with("warning:") ? "\n  " + line : "";
+  co_return out;
 }
 
 } // namespace holdfast::chaos

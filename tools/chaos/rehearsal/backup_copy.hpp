@@ -10,7 +10,7 @@ namespace holdfast::chaos {
 void isolate_from_site(const std::filesystem::path& run_folder);
 
 /// Restores the backup as the data of the first member, before the cluster forms, and gives `rocketskates` the default password.
-/// Returns what was restored. Throws std::runtime_error.
+/// Returns what was restored, with the warnings about it. Throws std::runtime_error.
 asio::awaitable<std::string> restore_backup(cluster& into, std::string backup, std::string recovery_key);
 
 } // namespace holdfast::chaos

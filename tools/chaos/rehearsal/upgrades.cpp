@@ -1,8 +1,5 @@
 #include "tools/chaos/rehearsal/upgrades.hpp"
 
-#include "tools/chaos/checks/instant.hpp"
-#include "tools/chaos/scenario/scenario_words.hpp"
-
 #include <fmt/format.h>
 
 #include <sstream>
@@ -57,24 +54,20 @@ std::string version_of(const std::string& daemon) {
   return version;
 }
 
-check_result judge_upgrade(const run_record& run, const std::string& previous_version,
+check_result judge_upgrade(const scenario& what, const run_record& run, const std::string& previous_version,
                            const std::string& version) {
   std::map<action_kind, std::size_t> done;
-  std::vector<std::string> failures;
   for (const auto& event : run.events) {
-    if (!event.act || !is_upgrade_step(event.act->what))
-      continue;
-    done[event.act->what] +=
-        event.act->what == action_kind::finish_upgrade && event.took_effect ? 1 : event.affected.size();
-    if (!event.failure.empty())
-      failures.push_back("at " + instant(event.at) + ", " + event.what);
+    if (event.act && event.took_effect)
+      done[event.act->what] += std::max<std::size_t>(event.affected.size(), 1);
   }
-  auto out =
-      finish("upgraded",
-             fmt::format("from {} to {}: {} upgrades and {} rollbacks of a member, {}", previous_version,
-                         version, done[action_kind::upgrade], done[action_kind::downgrade],
-                         done[action_kind::finish_upgrade] > 0 ? "finished" : "not finished"),
-             std::move(failures));
+  const auto* end = what.cluster.standby                    ? ""
+                    : done[action_kind::finish_upgrade] > 0 ? ", finished"
+                                                            : ", not finished";
+  auto out = finish("upgraded",
+                    fmt::format("from {} to {}: {} upgrades and {} rollbacks of a member{}", previous_version,
+                                version, done[action_kind::upgrade], done[action_kind::downgrade], end),
+                    {});
   if (done[action_kind::upgrade] == 0)
     out.lacks = "no 'upgrade' step took effect, so only the daemon of --previous has run";
   else if (previous_version == version)

@@ -17,8 +17,8 @@ asio::awaitable<std::string> finish_cluster_upgrade(cluster& of);
 
 /// The second word of `PROGRAM --version`. It blocks.
 [[nodiscard]] std::string version_of(const std::string& daemon);
-/// Says what was rehearsed, and which steps failed.
-[[nodiscard]] check_result judge_upgrade(const run_record& run, const std::string& previous_version,
-                                         const std::string& version);
+/// Says what was rehearsed. A step that fails has ended the run.
+[[nodiscard]] check_result judge_upgrade(const scenario& what, const run_record& run,
+                                         const std::string& previous_version, const std::string& version);
 
 } // namespace holdfast::chaos

@@ -54,7 +54,12 @@ std::string last_lines(const fs::path& log) {
 }
 
 std::string name_of(const step& one) {
-  return fmt::format("'{}' in line {}", fmt::join(one.command, " "), one.line);
+  auto words = one.command;
+  for (auto& word : words) { // as in the scenario
+    if (word.empty() || word.find_first_of(" \t#$") != std::string::npos)
+      word = fmt::format("\"{}\"", word);
+  }
+  return fmt::format("'{}' in line {}", fmt::join(words, " "), one.line);
 }
 
 } // namespace

@@ -78,7 +78,8 @@ std::string fault_lines(const run_record& record) {
                          fmt::gmtime(std::chrono::system_clock::to_time_t(zero)), record.unix_ns_at_zero / 1'000'000 % 1000);
   std::size_t count = 0;
   for (const auto& event : record.events) {
-    if (event.took_effect && event.act && !fault_name(*event.act).empty() && ++count <= most)
+    const bool has_failed = event.act && !event.act->drawn && !event.failure.empty();
+    if ((has_failed || (event.took_effect && event.act && !fault_name(*event.act).empty())) && ++count <= most)
       out += fmt::format("  {:>10}  {}\n", instant(event.at), event.what);
   }
   return count <= most ? out : out + fmt::format("  and {} more faults, which run.jsonl lists\n", count - most);

@@ -16,6 +16,7 @@ public:
   void check() const {
     check_places(what_.steps);
     check_trusting_admins();
+    check_rollbacks();
     const bool may_lose_writes =
         forces_promotion(what_.steps) || std::ranges::count(what_.admin.commands, admin_command::promote) > 0;
     if (what_.etcd.clients + what_.lock_clients > 0 && may_lose_writes)
@@ -83,6 +84,16 @@ private:
                 "because a permission reserves nothing");
     if (what_.cluster.standby && (admin.remedy_pause || std::ranges::count(admin.wipes, true) > 0))
       refuse(1, "only 'admin permitted … of stop' in a pair");
+  }
+
+  void check_rollbacks() const {
+    bool finished = false;
+    for (const auto& one : what_.steps) {
+      finished = finished ||
+                 chaos::acts({one}, [](action_kind kind) { return kind == action_kind::finish_upgrade; });
+      if (finished && chaos::acts({one}, [](action_kind kind) { return kind == action_kind::downgrade; }))
+        refuse(one.line, "no 'downgrade' after 'finish-upgrade', which is irreversible");
+    }
   }
 
   void check_liveness(const step& one) const {

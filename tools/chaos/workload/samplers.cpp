@@ -18,6 +18,12 @@ constexpr auto ask_roles_every = 200ms;
 constexpr auto look_at_health_every = 20ms;
 constexpr auto not_yet = std::numeric_limits<std::int64_t>::max();
 
+bool makes_unhealthy(const lasting_fault& fault) {
+  using enum fault_kind;
+  constexpr std::array kinds{lossy, slow_disk, full_disk, small_disk, wrong_clock};
+  return fault.until == lasting_fault::open && std::ranges::count(kinds, fault.kind) > 0;
+}
+
 } // namespace
 
 void samplers::start(asio::any_io_executor executor) {
@@ -52,9 +58,10 @@ asio::awaitable<void> samplers::sample_roles() {
       role_sample sample;
       sample.member = one.number;
       // A member that is active before and after a gap may have lost the role in between. After a pause, only an
-      // administrator can hand it back before the next sample.
+      // administrator or an unhealthy member can hand it back before the next sample.
       const bool interrupted =
-          !one.enrolled || !one.process.running() || (one.paused && !record_.administration.empty());
+          !one.enrolled || !one.process.running() ||
+          (one.paused && (!record_.administration.empty() || std::ranges::any_of(record_.faults, makes_unhealthy)));
       if (interrupted && claiming.erase(one.number) > 0) {
         sample.asked = sample.answered = record_.roles.back().answered;
         record_.roles.push_back(sample);
