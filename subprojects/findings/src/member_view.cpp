@@ -149,13 +149,15 @@ msg::link_health link_of(const examined_member& from, const std::string& to) {
 }
 
 std::vector<examined_member> with_digests(std::vector<examined_member> members) {
-  break_silent_links(members);
-  if (members.empty() || members.front().own_view)
+  if (members.empty() || members.front().own_view) {
+    break_silent_links(members);
     return members;
+  }
   for (auto& member : members) {
     if (const auto* row = member.error.empty() ? nullptr : row_about(member.id, members))
       member.health = summary_of(*row);
   }
+  break_silent_links(members);
   const auto [heard, largest] = find_sides(members);
   for (std::size_t at = 0; at < members.size(); ++at) {
     auto& member = members[at];
