@@ -130,8 +130,10 @@ asio::awaitable<std::vector<member_files>> read_files(cluster& on, const std::ve
     std::vector<member_files> out;
     for (auto* one : on.enrolled()) {
       const auto root = one->root / "tftpboot";
-      out.push_back(
-          {one->number, {}, read_tree(root / "files"), read_leftovers(root / ".holdfast", awaits_small_files), one->torn_files});
+      const bool was_corrected = one->clock_jumps > 0 && one->clock_offset == 0ms; // so its files have wrong ages
+      out.push_back({one->number, {}, read_tree(root / "files"),
+                     was_corrected ? std::vector<std::string>() : read_leftovers(root / ".holdfast", awaits_small_files),
+                     one->torn_files});
     }
     if (check_equal_trees(out).empty() || now_ns() > end) {
       co_await sleep_for(1s); // for what is written to the log last

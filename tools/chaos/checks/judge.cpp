@@ -339,6 +339,21 @@ void report_bound(const expectation& one, const run_record& run, judged& out) {
   out.figures.push_back({name, took, one.time});
 }
 
+void judge_expectations(const scenario& what, const run_record& run, const std::vector<member_state>& members,
+                        bool reported, judged& out) {
+  for (const auto& one : what.expectations) {
+    if (one.kind == expectation_kind::violation || one.kind == expectation_kind::true_reports)
+      continue;
+    if (reported &&
+        (one.kind == expectation_kind::failover_below || one.kind == expectation_kind::address_gap_below))
+      report_bound(one, run, out);
+    else if (one.kind == expectation_kind::moved || one.kind == expectation_kind::never_moved)
+      out.checks.push_back(judge_moves(one, run, members));
+    else
+      out.checks.push_back(judge_expectation(one, run, out.failovers));
+  }
+}
+
 } // namespace
 
 check_result finish(std::string name, std::string summary, std::vector<std::string> violations) {
@@ -432,17 +447,7 @@ judged judge(const scenario& what, const run_record& run, const std::vector<memb
     out.checks.push_back(judge_liveness(*run.liveness));
   out.checks.insert(out.checks.end(), rehearsed.begin(), rehearsed.end());
   out.checks.push_back(finish("recovered", "all healed, all members serve", troubles));
-  for (const auto& one : what.expectations) {
-    if (one.kind == expectation_kind::violation || one.kind == expectation_kind::true_reports)
-      continue;
-    if (reported &&
-        (one.kind == expectation_kind::failover_below || one.kind == expectation_kind::address_gap_below))
-      report_bound(one, run, out);
-    else if (one.kind == expectation_kind::moved || one.kind == expectation_kind::never_moved)
-      out.checks.push_back(judge_moves(one, run, members));
-    else
-      out.checks.push_back(judge_expectation(one, run, out.failovers));
-  }
+  judge_expectations(what, run, members, reported, out);
   mark_inconclusive(out, what, run, static_cast<std::size_t>(std::ranges::count_if(members, &member_state::reached)));
   if (must_fail.empty()) {
     out.passed =

@@ -98,7 +98,7 @@ public:
 private:
   void count(report_property property) { ++compared_.at(static_cast<std::size_t>(property)); }
 
-  /// Clocks are only compared with each other, so a true one is rightly named where it is outnumbered.
+  /// Clocks are only compared with each other, so a true one may be named where the true ones in reach are outnumbered.
   [[nodiscard]] bool is_outnumbered(unsigned member) const {
     const auto is_wrong = [this](unsigned one) { return recent_.has(one, {fault_kind::wrong_clock}); };
     const auto wrong = std::ranges::count_if(recent_.members(), is_wrong);
@@ -125,7 +125,7 @@ private:
     case blamed::disk_space:
       return recent_.has(subject, {full_disk, small_disk, other});
     case blamed::clock:
-      return recent_.has(subject, {wrong_clock}) || is_outnumbered(subject);
+      return recent_.has(subject, {wrong_clock}) || is_outnumbered(subject) || is_outnumbered(reporter);
     }
     return true;
   }
