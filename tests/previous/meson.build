@@ -21,7 +21,7 @@ foreach t : [
   test(t[0], python, args: [files(t[1]), holdfastd_exe, t[2]], suite: ['integration', 'soak', 'upgrades'], timeout: 600,
     is_parallel: false)
 endforeach
-foreach release : ['0.2.0', '0.3.0', '0.4.0', '0.5.0']
+foreach release : ['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0']
   test('mixed cluster, upgrade and pair with ' + release, pytest, args: [pytest_args, files('test_mixed_releases.py'), '-k', release],
     depends: pytest_programs, env: pytest_env, suite: ['integration', 'soak', 'upgrades'], timeout: 600, is_parallel: false)
 endforeach

@@ -7,14 +7,14 @@ import time
 import pytest
 
 import pair_tools
-from catch_up_tools import Load
+from chaos_runs import SCENARIOS, run, simulate
 from cluster_harness import Cluster
 from cluster_tools import Cli, expect, quietly, wait_member
 from deltas import MACHINE_BYTES, MACHINES, logged_per_update, stored
 from etcd_gate import KEY, expect_etcd_gated, expect_etcd_works, expect_long_keys, gateway, serve_etcd
 from fleet_tools import create_fleet
 from harness import wait_for
-from mixed_versions import Mixed, last_release, try_mix
+from mixed_versions import Mixed, last_release
 from rolling_upgrade_tools import health, upgrade
 from steady import LONGEST_ELECTION_TIMEOUT, STEADY_ACTIVE
 from upgrade_tools import Clients, Services
@@ -64,19 +64,27 @@ def old(request, holdfastd):
     return last_release(holdfastd, request.param)
 
 
-@pytest.mark.parametrize("old", releases(), indirect=True)
-def test_mixed_cluster(place, old):
+@pytest.mark.parametrize("old", ["0.1.0", *releases()], indirect=True)
+def test_mixed_cluster(holdfast_chaos, old):
     """With each version active in turn: files, snapshots, failover, enrolment and removal."""
-    mixed = Mixed(place, old, place.daemon, extra=["--log-limit", "128KiB"])
-    cluster = mixed.cluster
-    cluster.add_node()
-    cluster.nodes[0].daemon = cluster.nodes[2].daemon = old
-    for node in cluster.form().nodes:
-        wait_member(cluster, node)
-    for node in cluster.nodes[:2]:
-        mixed.give_role(node)
-        file_reaches_all(node, cluster.nodes)
-    try_mix(mixed, Load(cluster, 20_000))
+    statements = (SCENARIOS / "mixed-releases.chaos").read_text()
+    if release_of(old) == "0.1.0":  # it stores no files
+        statements = re.sub(r"^files .*", "", statements, flags=re.M)
+    mixed = run(holdfast_chaos, statements, "--report-times", "--previous", old).passed()
+    expect(all("snapshot_receiving" in mixed.log(member) for member in (1, 2)), "a member has needed no snapshot")
+
+
+@pytest.mark.parametrize("old", ["0.5.0"], indirect=True)
+def test_rehearsal(holdfast_chaos, old):
+    run(holdfast_chaos, SCENARIOS / "upgrade-rehearsal.chaos", "--report-times", "--previous", old).passed()
+
+
+@pytest.mark.parametrize("old", ["0.5.0"], indirect=True)
+@pytest.mark.parametrize("scenario, check", [("reports-after-a-cut", "no-false-blame"), ("reports-under-packet-loss", "no-silence"),
+                                             ("a-rolling-replacement", "true-permission"), ("a-small-member", "true-permission")])
+def test_untrue_reports_are_found(holdfast_chaos, old, scenario, check):
+    output = simulate(holdfast_chaos, SCENARIOS / f"{scenario}.chaos", 1, "--daemon", old).output
+    expect(f"BAD  {check}" in output, output)
 
 
 @pytest.mark.parametrize("old", ["0.5.0"], indirect=True)

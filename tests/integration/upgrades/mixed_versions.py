@@ -2,8 +2,8 @@
 elect and fail over in both directions, and each may be upgraded and taken back by itself. Clients notice nothing of an
 upgrade of one after the other.
 
-With --every-mix instead: each mix of three with each version as the active one fails over, takes in nodes of both versions,
-feeds members by snapshot and keeps equal files. Then `holdfast ha upgrade` takes the cluster back and leads it forward again.
+With --every-mix instead: `holdfast status` understands each mix of three.
+Then `holdfast ha upgrade` takes the cluster back and leads it forward again.
 
 usage: mixed_versions.py HOLDFASTD [DAEMON_OF_0.1.0] [--every-mix HOLDFAST]
 """
@@ -14,7 +14,6 @@ import signal
 import subprocess
 
 import _paths  # noqa: F401
-from catch_up_tools import Load, expect_equal
 from cluster_harness import Cluster, node_serves
 from cluster_tools import Cli, expect, own_id, quietly, wait_member
 from harness import SKIP, Workplace, skip, wait_for
@@ -112,48 +111,6 @@ def files_work(cluster):
     wait_for(lambda: quietly(sent), 30, "an upload once all members are upgraded")
 
 
-def feed_by_snapshot(mixed, load, active, away):
-    away.terminate()
-    marked = len(away.log_text())
-    mixed.give_role(active)
-    load.until_cut(times=2)
-    mixed.start(away, away.daemon)
-    wait_for(lambda: "snapshot_receiving" in away.log_text()[marked:], 30, f"a snapshot for {away.address}")
-
-
-def come_and_go(mixed, active, daemon):
-    cluster = mixed.cluster
-    mixed.give_role(active)
-    guest = cluster.workplace.node(f"guest-{len(cluster.workplace.nodes)}", address=f"{cluster.net}.{len(cluster.workplace.nodes) + 1}",
-                                   api_port=cluster.api_port, consensus_port=cluster.consensus_port,
-                                   extra=["--drp-id", f"guest-{len(cluster.workplace.nodes)}", *cluster.extra])
-    guest.daemon = daemon
-    guest.start()
-    # The removal before this one has replaced the cluster's token, and the role may have gone to the other version since.
-    wait_for(lambda: quietly(lambda: cluster.enroll(guest, via=active)), 60, f"{guest.address} to be enrolled", step=0.5)
-    wait_member(cluster, guest)
-    wait_for(lambda: cluster.local(guest, mixed.written[-1]) == "x", 20, "the newcomer to have the data")
-    wait_for(lambda: quietly(lambda: active.client().call("DELETE", f"system/consensus/node/{own_id(guest)}")), 60,
-             "its removal", step=0.2)
-    guest.kill()
-
-
-def try_mix(mixed, load):
-    """VER-01: one member of each version is the active one in turn."""
-    def same_index(seconds):  # a member of the last release has no console to wait with
-        wait_for(lambda: len(set(mixed.cluster.commit_indices())) == 1, seconds, "all members at the same index")
-    mixed.cluster.wait_at_rest = same_index
-    cluster = mixed.cluster
-    for active in {node.daemon: node for node in cluster.nodes}.values():
-        for away in {node.daemon: node for node in cluster.nodes if node is not active}.values():
-            feed_by_snapshot(mixed, load, active, away)
-        mixed.kill_active(active)
-        for daemon in (mixed.old, mixed.new):
-            come_and_go(mixed, active, daemon)
-        load.until_cut()
-        expect_equal(cluster, f"of {[os.path.basename(node.daemon) for node in cluster.nodes]}")
-
-
 def back_and_forth(mixed, cli):
     """VER-05: `ha upgrade` goes back before --finish. Members of the last release are restarted by hand, as it says."""
     cluster = mixed.cluster
@@ -178,19 +135,18 @@ def back_and_forth(mixed, cli):
 
 def every_mix(old, new, binary):
     with Workplace(new) as workplace:
-        mixed = Mixed(workplace, old, new, extra=["--log-limit", "128KiB"])
+        mixed = Mixed(workplace, old, new)
         cluster = mixed.cluster
         cluster.add_node()
         for node in cluster.nodes:
             node.daemon = old
-        load, cli = Load(cluster.form(), 20_000), Cli(binary, workplace.path / "home")
-        for count, node in enumerate(cluster.nodes, 1):
+        cluster.form()
+        cli = Cli(binary, workplace.path / "home")
+        for node in cluster.nodes:
             mixed.change_program(node, new)
             mixed.give_role(cluster.nodes[-1])
             wait_for(lambda: "3/3 up" in cli.run(cluster.nodes[0], "status")[1], 20, "status to show members of both releases", step=1)
             expect(cli.run(cluster.nodes[0], "status")[0] < 2, "status reports an outage of a healthy mixed cluster")
-            try_mix(mixed, load)
-            print(f"VER-01: {count} of 3 members run this version", flush=True)
         back_and_forth(mixed, cli)
 
 
