@@ -32,6 +32,7 @@ exhaustion      15  members with 512 MiB of memory and 1 GiB of disk take 20 GiB
 space            3  members with unequal ext4 and btrfs disks fill, fail in turn and are emptied, beside slow readers
 job-history     15  400,000 jobs with 3 KB logs and default settings
 liveness        20  500 simulated runs in which a healed majority must serve
+reports        120  1,000 simulated runs in which administrators act on every permission and remedy
 partial         45  every actor and resource fails on one, two and all members
 netboot         15  BIOS and UEFI guests boot the Debian installer before and after a failover
 installation   100  guests are discovered, get Debian 12 and 13, and run a task, through power losses
@@ -127,7 +128,7 @@ scenarios() {
 }
 
 simulations() {
-  local seeds=$(($(share 8 86400) / 40)) # each takes 40 s for all scenarios
+  local seeds=$(($(share 8 86400) / 70)) # each takes 70 s for all scenarios
   if [ "$seeds" -gt 0 ] || by_name; then
     step "$chaos" run --simulate --seed "$((seed * 1000))" --seeds "$((seeds + 1))" tests/chaos/simulated/*.chaos
   fi
@@ -193,6 +194,7 @@ run_part() {
     exhaustion) step python3 tests/soak/exhaustion.py "$daemon" "$cli" ;;
     job-history) integration api/job_history.py "$cli" ;;
     liveness) step "$chaos" run --simulate --seed "$((seed * 1000))" --seeds 500 tests/chaos/simulated/liveness.chaos ;;
+    reports) step "$chaos" run --simulate --seed "$((seed * 1000))" --seeds 250 tests/chaos/simulated/reports*.chaos ;;
     partial) step python3 tests/chaos/partial_failures.py "$daemon" "$cli" "$build/tests/chaos/sync_delay.so" --jobs 3 ;;
     presets)
       for preset in lan wan; do

@@ -3,64 +3,35 @@ import concurrent.futures
 import datetime
 import hashlib
 import os
-import pathlib
 import re
 import shlex
-import subprocess
-import tempfile
 
 import pytest
 
+from chaos_runs import SCENARIOS, Run, simulate
 from cluster_tools import expect
-from harness import SKIP, skip
+from harness import SKIP
 from timing import figure, sized
 
 pytestmark = pytest.mark.heavy
 
-HERE = pathlib.Path(__file__).resolve().parent
 CLIENTS = "workload clients 2 keys 2 rate 20 put 1 get 1\n"
 
 
-class Run:
-    """One run of the tool, and the folder that it kept."""
+def digests(run):
+    """Of the history and of each file in a wal/, computed here so that a constant fingerprint cannot pass."""
+    files = {str(path.relative_to(run.folder)): path.read_bytes() for path in run.folder.glob("n*/wal/*")}
+    expect(len(files) > 4, f"too few files in {run.folder}")
+    files["history"] = (run.folder / "run.jsonl").read_bytes().split(b'{"kind":"verdict"')[0]  # that names the scenario's file
+    return {name: hashlib.sha256(content).hexdigest() for name, content in files.items()}
 
-    def __init__(self, command, **options):
-        keep = pathlib.Path(tempfile.mkdtemp())
-        done = subprocess.run([*command, "--keep-all", "--keep", keep], capture_output=True, text=True, **options)
-        if done.returncode == SKIP and "the simulation cannot" in done.stderr:
-            skip(done.stderr)
-        self.status, self.output = done.returncode, done.stdout + done.stderr
-        self.folder = next(keep.iterdir(), None)
 
-    def passed(self):
-        expect(self.status == 0, self.output)
-        return self
-
-    def log(self, member):
-        return (self.folder / f"n{member}.log").read_text()
-
-    def digests(self):
-        """Of the history and of each file in a wal/, computed here so that a constant fingerprint cannot pass."""
-        files = {str(path.relative_to(self.folder)): path.read_bytes() for path in self.folder.glob("n*/wal/*")}
-        expect(len(files) > 4, f"too few files in {self.folder}")
-        files["history"] = (self.folder / "run.jsonl").read_bytes().split(b'{"kind":"verdict"')[0]  # that names the scenario's file
-        return {name: hashlib.sha256(content).hexdigest() for name, content in files.items()}
-
-    def slowest_request_ms(self):
-        return max(map(int, re.findall(r"done, .* longest (\d+) ms", self.output)))
+def slowest_request_ms(run):
+    return max(map(int, re.findall(r"done, .* longest (\d+) ms", run.output)))
 
 
 def statements_of(name):
-    return re.sub(r"^scenario .*", "", (HERE / f"simulated/{name}.chaos").read_text(), flags=re.M)
-
-
-def simulate(tool, scenario, seed=1, **options):
-    """`scenario` is a file, or the statements of one."""
-    if isinstance(scenario, str):
-        file = pathlib.Path(tempfile.mkdtemp()) / "it's a test.chaos"
-        file.write_text('scenario "test"\n' + scenario)
-        scenario = file
-    return Run([tool, "run", "--simulate", "--seed", str(seed), scenario], **options)
+    return re.sub(r"^scenario .*", "", (SCENARIOS / f"simulated/{name}.chaos").read_text(), flags=re.M)
 
 
 def test_repeats(holdfast_chaos):
@@ -71,7 +42,7 @@ def test_repeats(holdfast_chaos):
         return simulate(holdfast_chaos, scenario, env={**os.environ, "TZ": f"UTC+{number % 12}", "PADDING": "x" * 100 * number})
 
     with concurrent.futures.ThreadPoolExecutor(2 * os.cpu_count()) as pool:
-        first, *others = [one.passed().digests() for one in pool.map(run, range(sized(3, 20)))]
+        first, *others = [digests(one.passed()) for one in pool.map(run, range(sized(3, 20)))]
     expect(all(other == first for other in others), f"{sum(other != first for other in others)} runs differ from the first")
 
 
@@ -80,16 +51,16 @@ def test_replays_a_failure(holdfast_chaos):
     failed = simulate(holdfast_chaos, scenario, seed=7)
     expect(failed.status == 1, failed.output)
     again = Run(shlex.split(re.search(r"repeat: (.*)", failed.output)[1]), cwd="/")
-    expect(again.status == 1 and again.digests() == failed.digests(), again.output)
+    expect(again.status == 1 and digests(again) == digests(failed), again.output)
     expect(re.search(r"schedule .*", again.output)[0] in (failed.folder / "summary.txt").read_text(), "the digests are not kept")
     other = simulate(holdfast_chaos, scenario, seed=8)
-    expect(all(other.digests()[name] != failed.digests()[name] for name in ("history", "n1/wal/log.0")), "the seed has no effect")
+    expect(all(digests(other)[name] != digests(failed)[name] for name in ("history", "n1/wal/log.0")), "the seed has no effect")
 
 
 def test_refuses(holdfast_chaos):
     for scenario, reason in [("cluster place namespaces address virtual\n", "virtual IP"),
                              ("cluster place namespaces\nreorder 5% at 1\n", "'reorder'"),
-                             ("freeze 1\n", "'freeze'")]:
+                             ("freeze 1\n", "'freeze'"), ("wait 1s\nrun true\n", "'run' in line 3"), ("client true\n", "'client'")]:
         run = simulate(holdfast_chaos, scenario)
         expect(run.status == SKIP and "cannot be simulated" in run.output and reason in run.output, run.output)
 
@@ -98,14 +69,14 @@ def test_faults_take_effect(holdfast_chaos):
     def run(steps):
         return simulate(holdfast_chaos, f"cluster members 2\n{CLIENTS}patience 10s\nwait 1s\n{steps}").passed()
 
-    expect(run("wait 1s\n").slowest_request_ms() < 100, "requests are slow without a fault")
+    expect(slowest_request_ms(run("wait 1s\n")) < 100, "requests are slow without a fault")
     for fault in ("slow-disk all by 300ms", "delay all by 150ms", "repeat 20\nstall all by 300ms\nwait 20ms\nend",
                   "pause all\nwait 400ms\ncontinue all"):
         slowed = run(f"{fault}\nwait 1s\n")
-        expect(slowed.slowest_request_ms() >= 250, f"{fault} delays no request:\n{slowed.output}")
+        expect(slowest_request_ms(slowed) >= 250, f"{fault} delays no request:\n{slowed.output}")
 
     replaced = run("delay all by 50ms\n" * 10 + "wait 1s\n")
-    expect(100 <= replaced.slowest_request_ms() < 1000, f"delays add up:\n{replaced.output}")
+    expect(100 <= slowest_request_ms(replaced) < 1000, f"delays add up:\n{replaced.output}")
 
     broken = run("clock 2 +60min\nfail-disk 2\nwait for down within 20s\n")
     expect("Input/output error" in broken.log(2) and "Input/output error" not in broken.log(1), "the failed sync")
@@ -119,7 +90,7 @@ def test_slow_disks(holdfast_chaos):
     expect(compacting.log(1).count("event=snapshot_written") >= 8, "too few compactions")
     slow = simulate(holdfast_chaos,
                     "set clients 2 rate 2\npatience 60s\nwait 2s\nslow-disk all by 4s\nwait for settled within 90s\n").passed()
-    expect(slow.slowest_request_ms() > 5000, slow.output)
+    expect(slowest_request_ms(slow) > 5000, slow.output)
 
 
 def test_liveness_keeps_faults(holdfast_chaos):
@@ -144,7 +115,7 @@ def test_finds_planted_bugs(holdfast_chaos):
 
 
 def test_etcd_across_snapshots(holdfast_chaos):
-    run = simulate(holdfast_chaos, HERE / "simulated/etcd-snapshots.chaos").passed()
+    run = simulate(holdfast_chaos, SCENARIOS / "simulated/etcd-snapshots.chaos").passed()
     installs = sum(run.log(member).count("event=snapshot_receiving") for member in (1, 2, 3))
     expect(installs >= 2, f"only {installs} snapshots were sent")
 
@@ -152,5 +123,5 @@ def test_etcd_across_snapshots(holdfast_chaos):
 def test_finds_planted_etcd_bugs(holdfast_chaos):
     """Each scenario names the checker that must fail."""
     for name in ("a-stale-etcd-read", "an-early-expiry", "a-lost-event"):
-        runs = (simulate(holdfast_chaos, HERE / f"must-fail-{name}.chaos", seed) for seed in range(1, 6))
+        runs = (simulate(holdfast_chaos, SCENARIOS / f"must-fail-{name}.chaos", seed) for seed in range(1, 6))
         expect(any(run.status == 0 for run in runs), f"5 seeds do not reveal {name}")

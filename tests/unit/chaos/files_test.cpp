@@ -40,7 +40,7 @@ TEST_CASE("no-lost-file: what was acknowledged last is served by every member") 
   CHECK(lost(made, {{"a", "1"}}));
   CHECK(lost(made, {{"a", "2"}, {"b", "3"}})); // a deleted file came back
   CHECK(check_lost_files(made, {serving(1, {{"a", "2"}}), serving(2, {})}) ==
-        std::vector<std::string>{"member 2 serves no file as a and not 2"});
+        std::vector<std::string>{"member 2 serves no file as a and not 2, sent at 0.000 s"});
 }
 
 TEST_CASE("no-lost-file: a refused upload leaves the old file, an unknown one may come at any time") {

@@ -181,7 +181,7 @@ TEST_CASE("every action word can be parsed from its own text") {
     if (row.what == action_kind::clock)
       text = "clock all +20ms";
     const auto s =
-        parse_scenario(head + (row.what == action_kind::start_empty ? "cluster peers" : "cluster standby") +
+        parse_scenario(head + (row.what == action_kind::start_empty || is_upgrade_step(row.what) ? "cluster peers" : "cluster standby") +
                            " place namespaces address virtual disk " +
                            (row.what == action_kind::power_cut ? "image" : "small") + " 32MiB\n" + text,
                        "f");

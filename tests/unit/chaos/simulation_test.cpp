@@ -123,7 +123,7 @@ TEST_CASE("a success without its effect is a violation, unless a concurrent comm
   const auto joined = success_of(admin_command::join, 2, "it is no member");
   CHECK(check_administration({success_of(admin_command::join, 2)}).empty());
   CHECK(check_administration({joined}) ==
-        std::vector<std::string>{"join of member 2 succeeded, but it is no member"});
+        std::vector<std::string>{"join of member 2 succeeded at 101.000 s, but it is no member"});
   CHECK(check_administration({joined, success_of(admin_command::remove, 3)}).size() == 1);
   CHECK(check_administration({joined, success_of(admin_command::join, 2)}).size() == 1);
   auto removal = success_of(admin_command::remove, 2);
