@@ -123,6 +123,7 @@ def upgrade_from_another_folder(host):
     wait_for(lambda: " installed, " in host.unit("StatusText"), DEADLINE, "the daemon to notice the new program", step=0.5)
     host.run("rm -r /opt/holdfast-*; systemctl restart holdfastd")
     host.wait_until("holdfast profiles show after")
+    host.run("holdfast-chaos run --report-times --keep /var/tmp /usr/local/share/holdfast-chaos/a-rolling-restart.chaos")
     # The server's own libraries would hide one that the tarball lacks.
     libc = host.run("dpkg-query -L libc6")
     for name, path in re.findall(r"(\S+) => (.*)", host.run("ldd '/srv/next release'/bin/*")):

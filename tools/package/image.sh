@@ -20,7 +20,7 @@ mkdir -p "$top/share/licences" "$blobs" "$root"/{dev,etc,proc,run,sys,tmp,var/li
 tar -x -f "$1" -C "$top" --strip-components=1 --no-same-owner
 version=$("$top/bin/holdfastd" --version | cut -d ' ' -f 2) ||
   { echo "image.sh: $1 is not a Holdfast tarball that runs on this host" >&2; exit 1; }
-rm -rf "${top:?}"/{etc,install.sh,systemd,sysusers.d}
+rm -rf "${top:?}"/{etc,install.sh,systemd,sysusers.d,bin/holdfast-chaos,bin/*.so,share/holdfast-chaos}
 libraries=$(env -u LD_LIBRARY_PATH ldd "$top"/bin/* | awk '/^\t/ { print $2 == "=>" ? $3 : $1 }' | sort -u)
 while read -r path; do
   [[ $path != /* || $path == "$top"/* ]] || install -D "$path" "$root$path"

@@ -21,7 +21,8 @@ runuser -u holdfast -- "$top/bin/holdfastd" --version || fail "the user holdfast
 
 mkdir -p /usr/local/sbin /usr/local/bin /etc/holdfast/backup.d /etc/holdfast/services
 ln -sfT "$top/bin/holdfastd" /usr/local/sbin/holdfastd
-for file in bin/holdfast share/holdfast share/doc/holdfastd share/man/man1/holdfast.1.gz share/man/man8/holdfastd.8.gz; do
+for file in bin/holdfast bin/holdfast-chaos share/holdfast share/holdfast-chaos share/doc/holdfastd share/man/man1/holdfast.1.gz \
+  share/man/man1/holdfast-chaos.1.gz share/man/man8/holdfastd.8.gz; do
   mkdir -p "$(dirname "/usr/local/$file")"
   ln -sfT "$top/$file" "/usr/local/$file"
 done

@@ -10,7 +10,9 @@ licences=$top/share/licences
 
 mkdir -p "$top"/{bin,lib,systemd} "$licences"
 cp "$debian/holdfastd/usr/sbin/holdfastd" "$debian/holdfast/usr/bin/holdfast" "$top/bin/"
-cp -r "$debian"/{holdfastd,holdfast}/usr/share "$debian/holdfastd/etc" "$top/"
+# The chaos tool looks for its preloaded libraries beside itself.
+cp "$debian"/holdfast-chaos/usr/lib/holdfast-chaos/{holdfast-chaos,clock_shift.so,simulation.so} "$top/bin/"
+cp -r "$debian"/{holdfastd,holdfast,holdfast-chaos}/usr/share "$debian/holdfastd/etc" "$top/"
 rm -r "$top/share/lintian"
 install "$(dirname "$0")/install.sh" "$top/"
 install -D -m 644 "$debian/holdfastd.sysusers" "$top/sysusers.d/holdfastd.conf"
