@@ -72,3 +72,11 @@ def test_no_removal_of_the_member_that_connects_the_others(holdfast_chaos):
     """The link has broken a moment ago, so that the active member has not noticed yet."""
     refused = simulate(holdfast_chaos, "set clients 1 rate 5\nwait 3s\ncut 1 from 2\nremove 3\nwait for writes within 20s\n")
     expect("expected 'remove 3' to be done" in refused.output and "expected writes" not in refused.output, refused.output)
+
+
+def test_no_stop_that_leaves_only_a_lossy_link(holdfast_chaos):
+    """Only member 3 may go, because the other two would need their links to it."""
+    steps = "set clients 1 rate 10\nadmin permitted pause 3s of stop\nlose 36% at 3\nwait 50s\n"
+    events = simulate(holdfast_chaos, steps).passed().rows("event")
+    stopped = {row["what"].split()[1] for row in events if "may be stopped" in row["what"] and row["at_ns"] > 12e9}
+    expect(stopped == {"3"}, f"{events}")

@@ -21,6 +21,19 @@ constexpr auto catch_up_time = 2s;
 constexpr auto link_report_time = 2300ms;
 constexpr auto relay_margin = 400ms;
 
+/// A majority that depends on such a link loses its leader again and again.
+void discount_lossy_links(std::vector<msg::replica>& members, const msg::consensus_status& leader) {
+  constexpr unsigned heavy_loss_percent = 10;
+  for (const auto& from : leader.view) {
+    const auto sender = std::ranges::find(members, from.id, &msg::replica::id);
+    for (std::size_t to = 0; sender != members.end() && to < members.size(); ++to) {
+      const auto link = from.link_to(members[to].id);
+      if (link.condition == msg::link_condition::lossy && link.loss_percent >= heavy_loss_percent)
+        sender->unheard |= std::uint64_t{1} << to;
+    }
+  }
+}
+
 bool has_safe_successor(std::vector<msg::replica> members, const msg::consensus_status& leader) {
   // A member that keeps reconnecting looks present to an operator, although it stores nothing.
   for (const auto& row : leader.progress) {
@@ -65,6 +78,7 @@ awaitable<std::vector<std::string>> stop_checks::reasons_against(std::string raf
     index = index == 0 ? raw.commit_index : index;
     auto members = held_.replicas(raw, named);
     require_current(members, raw, since, index);
+    discount_lossy_links(members, raw);
     std::vector<std::string> out;
     if (!raw.holds_activation() || members.empty()) {
       out.emplace_back("The active member is changing");
