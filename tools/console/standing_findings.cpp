@@ -97,7 +97,8 @@ line_ptr checked_absence(const model& seen, const finding_map& all, line_ptr fin
   const bool heard = subject != nullptr && heard_by(seen, *subject) != nullptr;
   if (subject == nullptr || (!heard && !seen.answers(*subject)))
     return finding;
-  if (heard && has_rule(all, "link-down"))
+  const auto is_link_down = [](const auto& one) { return one.second->text("Rule") == "link-down"; };
+  if (heard ? has_rule(all, "link-down") : std::ranges::any_of(subject->findings, is_link_down))
     return nullptr;
   const auto* reporter = seen.find(finding->text("Node"));
   // Members on the other side of a partition do not count.
