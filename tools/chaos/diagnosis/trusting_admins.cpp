@@ -20,6 +20,15 @@ namespace {
 /// Some limits follow the members that respond, so the first writes after a stop prove too little.
 constexpr milliseconds absence_noticed = 3s;
 
+/// Whether a fault had begun shortly before `at` that only further packets or writes reveal. No report can allow for it yet.
+bool had_unseen_fault(const run_record& record, std::int64_t at) {
+  return std::ranges::any_of(record.faults, [at](const lasting_fault& one) {
+    const bool shows_late = one.kind == fault_kind::lossy || one.kind == fault_kind::full_disk ||
+                            one.kind == fault_kind::slow_disk;
+    return shows_late && one.until == lasting_fault::open && one.from > at - 8s / 1ns;
+  });
+}
+
 } // namespace
 
 trusting_admins::trusting_admins(cluster& over, const trusting_admin_spec& spec, run_record& record,
@@ -152,7 +161,7 @@ asio::awaitable<void> trusting_admins::use_permission(member& subject, bool wipe
   co_await sleep_for(absence_noticed);
   const auto lost = co_await lost_service(cluster_, record_, service_limit());
   // A disk that fails with its next sync ends a daemon that had seemed well.
-  const bool has_new_fault = running_members().size() < others;
+  const bool has_new_fault = running_members().size() < others || had_unseen_fault(record_, told);
   if (!lost.empty() && !has_new_fault)
     record_.diagnosis.add(
         report_property::true_permission,
@@ -213,7 +222,7 @@ asio::awaitable<void> trusting_admins::run_remedy(member& at, remedy_command com
   if (lost_before.empty()) {
     const auto before = running_members().size();
     const auto lost = co_await lost_service(cluster_, record_, service_limit());
-    if (!lost.empty() && running_members().size() == before)
+    if (!lost.empty() && running_members().size() == before && !had_unseen_fault(record_, began))
       record_.diagnosis.add(
           report_property::safe_advice,
           fmt::format("at {} member {} advised {}, and after it {}", instant(began), at.number, text, lost));
