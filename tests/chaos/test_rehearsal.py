@@ -88,7 +88,7 @@ holdfast files download site-file to - | cmp - file
 
 @pytest.mark.root
 def test_a_backup_in_namespaces(holdfast_chaos, backup, tmp_path):
-    scenario = "cluster members 2 place namespaces address virtual\n" + STEADY + "run holdfast files download site-file to /dev/null\n"
+    scenario = "cluster members 2 place namespaces address virtual\n" + STEADY + "run holdfast files download site-file to copy\n"
     run(holdfast_chaos, scenario, "--report-times", "--backup", backup, "--recovery-key", tmp_path / "key").passed()
 
 

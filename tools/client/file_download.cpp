@@ -155,7 +155,21 @@ private:
 
 } // namespace
 
+bool is_special_file(const std::string& path) {
+  std::error_code absent;
+  // /dev/stdout is a link, which leads to a regular file if the output is redirected.
+  return std::filesystem::is_other(path, absent) || (path.starts_with("/dev/") && std::filesystem::is_symlink(path, absent));
+}
+
 void download_file(session& from, const std::string& path, const std::string& to) {
+  if (is_special_file(to)) {
+    std::ofstream out{to, std::ios::binary | std::ios::app};
+    if (out)
+      download_file(from, path, out);
+    if (!out.flush())
+      throw failure{"cannot write " + to};
+    return;
+  }
   to_temporary file{to + ".part"};
   downloader{from, path, file}.run();
   file.keep_as(to);

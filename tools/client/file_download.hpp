@@ -15,4 +15,7 @@ void download_file(session& from, const std::string& path, const std::string& to
 /// The same to a stream. A file that changes while it is read is an error there.
 void download_file(session& from, const std::string& path, std::ostream& to);
 
+/// A device or a pipe. It must be written in place, because renaming a file onto it would replace it.
+[[nodiscard]] bool is_special_file(const std::string& path);
+
 } // namespace holdfast::cli

@@ -1,6 +1,7 @@
 #include "tools/holdfast/packs/pack_folder.hpp"
 
 #include "tools/client/documents/source_file.hpp"
+#include "tools/client/file_download.hpp"
 #include "util/unique_fd.hpp"
 
 #include <algorithm>
@@ -129,6 +130,12 @@ void write_pack_folder(const std::string& folder, const std::vector<pack_file>& 
 }
 
 void write_whole_file(const std::string& path, const std::string& bytes) {
+  if (is_special_file(path)) {
+    const net::unique_fd special{::open(path.c_str(), O_WRONLY | O_APPEND | O_CLOEXEC)};
+    if (special.get() < 0)
+      refuse("write", path, errno);
+    return write_all(special.get(), bytes, path);
+  }
   const std::string temporary = path + ".tmp";
   try {
     const net::unique_fd file{
