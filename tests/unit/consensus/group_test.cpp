@@ -139,13 +139,11 @@ TEST_CASE("WAL-11 a full disk stops acceptance with the reason, room brings it b
     answers.push_back(group.begin_write("k" + std::to_string(i), "\"" + big + "\""));
     group.world.advance(100ms);
   }
-  int acknowledged = 0;
   int refused = 0;
   std::string reason;
   for (const auto& answer : answers) {
     if (!answer->has_value())
       continue;
-    acknowledged += (*answer)->status == msg::write_status::applied ? 1 : 0;
     if ((*answer)->status == msg::write_status::not_done) {
       ++refused;
       reason = (*answer)->reason;
