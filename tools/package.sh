@@ -26,6 +26,9 @@ done
 for program in ${built:+holdfastd/holdfastd holdfast/holdfast chaos/holdfast-chaos chaos/clock_shift.so chaos/simulation.so}; do
   [ -f "$built/tools/$program" ] ||
     { echo "package.sh: $built lacks tools/$program: run meson compile -C $built holdfastd holdfast chaos" >&2; exit 1; }
+  # The loader may prefer the C++ library of a newer compiler, which the servers do not have.
+  [[ $(LD_LIBRARY_PATH=/usr/lib/$(uname -m)-linux-gnu ldd "$built/tools/$program" 2>&1) != *"not found"* ]] ||
+    { echo "package.sh: $built/tools/$program needs newer libraries than Debian's: leave out --from" >&2; exit 1; }
 done
 
 "$root/tools/deps.sh" package >&2

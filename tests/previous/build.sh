@@ -35,6 +35,8 @@ git -C "$here" archive "$commit" | tar -x -C "$work/source"
 # These releases ask for doctest as a dependency, which Meson finds on Debian only through cmake. No test is built here.
 printf 'Name: doctest\nDescription: header only\nVersion: 2.4\n' >"$work/doctest.pc"
 export PKG_CONFIG_PATH="$work${PKG_CONFIG_PATH:+:$PKG_CONFIG_PATH}"
+# They were released with Debian's compiler and Python.
+export PATH="/usr/bin:$PATH"
 set --
 for program in $programs; do set -- "$@" "tools/$program/$program"; done
 {

@@ -61,7 +61,7 @@ def configure(source, folder):
     """Nothing is compiled: Meson only supplies the release's list of tests. 0.3.0 finds doctest only through a .pc file."""
     (source / "doctest.pc").write_text("Name: doctest\nDescription: header only\nVersion: 2.4\n")
     done = subprocess.run(["meson", "setup", "-Dunsafe_faults=true", folder, source], capture_output=True, text=True,
-                          env=os.environ | {"PKG_CONFIG_PATH": str(source)})
+                          env=os.environ | {"PKG_CONFIG_PATH": str(source), "PATH": f"/usr/bin:{os.environ['PATH']}"})
     if done.returncode:
         sys.exit(f"{done.stdout[-1500:]}\nthe release cannot be configured; run tools/deps.sh soak")
 

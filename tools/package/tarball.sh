@@ -22,7 +22,7 @@ for unit in "$debian"/holdfastd.service "$debian"/holdfastd.holdfast-*; do
   sed -E 's#/usr/(s?bin|share/doc)/holdfast#/usr/local/\1/holdfast#' "$unit" >"$top/systemd/${name/holdfastd.holdfast/holdfast}"
 done
 
-libraries=$(env -u LD_LIBRARY_PATH ldd "$top"/bin/* | awk '$2 == "=>" { print $1, $3 }' | sort -u)
+libraries=$(LD_LIBRARY_PATH=/usr/lib/$(uname -m)-linux-gnu ldd "$top"/bin/* | awk '$2 == "=>" { print $1, $3 }' | sort -u)
 while read -r name path; do
   [ -f "$path" ] || { echo "tarball.sh: the programs need $name, which is not installed" >&2; exit 1; }
   path=$(realpath "$path")
