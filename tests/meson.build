@@ -1,7 +1,5 @@
 # Unit tests mirror the rooms: each subdirectory of unit/ is one room's test program.
-python = find_program('python3')
-# Only Debian's own interpreter sees its pytest package.
-pytest = find_program('/usr/bin/python3', 'python3')
+pytest = python
 pytest_args = ['-m', 'pytest', '--verbose', '--build=' + meson.project_build_root()]
 pytest_env = {'PYTEST_DISABLE_PLUGIN_AUTOLOAD': '1'}
 # A test's timeout only ends a hang, so it leaves room for a busy machine and for the test's own deadline to report first.

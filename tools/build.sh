@@ -35,7 +35,7 @@ options+=(-Dunsafe_faults=true)
 
 # Warnings are errors only with tested compilers, so that a new warning elsewhere does not stop the demo.
 case "$profile $(uname -m) $(${CXX:-c++} -dumpversion)" in
-  "quick x86_64 12" | "quick x86_64 14") options+=(-Dwerror=true) ;;
+  "quick x86_64 16"*) options+=(-Dwerror=true) ;;
   *) options+=(-Dwerror=false) ;;
 esac
 
@@ -44,6 +44,7 @@ esac
 configure() {
   local wanted again=()
   wanted="${options[*]} $(pkg-config --list-all | sort | cksum) $(python3 "$source_root/tools/test_discovery.py" | cksum)"
+  wanted+=" $(cat "$folder/python/installed" 2>/dev/null || true)"
   if [ -f "$folder/build.ninja" ]; then
     [ "$(cat "$folder/configured" 2>/dev/null)" != "$wanted" ] || return 0
     again=(--reconfigure)

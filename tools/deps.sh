@@ -10,7 +10,7 @@
 set -euo pipefail
 
 # Entries have the syntax of a Depends field.
-build_packages=(g++ meson ninja-build pkgconf ccache lld git patch python3 python3-yaml curl iproute2
+build_packages=(g++ meson ninja-build pkgconf ccache lld git patch python3 python3-venv python3-yaml curl iproute2
   libcaf-dev 'libboost1.81-dev | libboost-dev (>= 1.81)' libssl-dev rapidjson-dev libspdlog-dev libfmt-dev libcli11-dev
   libre2-dev libwslay-dev libmnl-dev libcap-dev libncurses-dev libxxhash-dev libjemalloc-dev libarchive-dev
   'libboost-url1.81-dev | libboost-url-dev (>= 1.81)' libseccomp-dev
@@ -21,10 +21,10 @@ service_packages=(dnsmasq-base ipxe nginx-light)
 guest_packages=(qemu-system-x86 ipxe-qemu ovmf 'debian-installer-12-netboot-amd64 | debian-installer-13-netboot-amd64')
 test_packages=(iptables iputils-arping tcpdump strace jq
   openssl ca-certificates e2fsprogs btrfs-progs mount attr procps libfuse3-dev tmux libarchive-tools genisoimage
-  etcd-server etcd-client python3-grpcio python3-protobuf python3-h2 python3-pytest
+  etcd-server etcd-client
   "${service_packages[@]}" haproxy busybox rclone)
-gate_packages=("${test_packages[@]}" clang libclang-rt-dev clang-format clang-tidy 'clang-tidy-22 | clang-tidy (>= 1:19)' shellcheck mypy
-  python3-venv python3-selenium 'chromium | chromium-browser' 'chromium-driver | chromium-chromedriver')
+gate_packages=("${test_packages[@]}" clang libclang-rt-dev clang-format clang-tidy 'clang-tidy-22 | clang-tidy (>= 1:19)' shellcheck
+  'chromium | chromium-browser' 'chromium-driver | chromium-chromedriver')
 soak_packages=("${guest_packages[@]}" fdisk openssh-client
   patroni python3-etcd postgresql lintian mmdebstrap debian-archive-keyring prometheus libyaml-cpp-dev) # the last builds earlier releases
 bench_packages=(keepalived wrk rsync syncthing postgresql

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Lints the files added after release 0.2.0. Older files are exempt, also when they have been moved.
 
-BUILD is a configured build folder: it supplies the compiler flags, and ruff (tools/install_ruff.sh).
+BUILD is a configured build folder: it supplies the compiler flags, and ruff and mypy (tools/install_python.sh).
 Exit status: 1 for findings, 77 without the git history that tells new files from old ones.
 """
 import argparse
@@ -30,7 +30,7 @@ CONTAINERS = ("actors", "subprojects", "tools", "tests", "tests/unit", "tools/ch
 RAPIDJSON = Path("/usr/include/rapidjson")
 RAPIDJSON_FAULT = "GenericStringRef& operator=(const GenericStringRef& rhs) { s = rhs.s; length = rhs.length; }"
 # New source may call untyped modules, because those are exempt.
-MYPY = ["mypy", "--strict", "--allow-untyped-calls", "--follow-imports=silent", "--ignore-missing-imports",
+MYPY = ["--strict", "--allow-untyped-calls", "--follow-imports=silent", "--ignore-missing-imports",
         "--explicit-package-bases", "--scripts-are-modules", "--cache-dir=/dev/null"]
 
 
@@ -133,13 +133,9 @@ def commands(files: list[Path], build: Path) -> Iterator[list[str]]:
     if shell:
         yield ["shellcheck", "--external-sources", *shell]
     if python:
-        ruff = build / "ruff/bin/ruff"
-        if ruff.exists():
-            yield [str(ruff), "check", "--no-cache", *python]
-        else:
-            print(f"skipped: ruff is not installed; run tools/install_ruff.sh {build}")
+        yield [str(build / "python/bin/ruff"), "check", "--no-cache", *python]
     if typed := [name for name in python if "tests" not in Path(name).parts]:
-        yield [*MYPY, *typed]
+        yield [str(build / "python/bin/mypy"), *MYPY, *typed]
 
 
 def tidy_stamp(command: list[str]) -> Path:
@@ -174,7 +170,7 @@ def passes(command: list[str]) -> bool:
             print(f"clang-tidy reads {component(unit_files(command)[0])}\n", end="", flush=True)  # one write, because threads share it
         result = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
     except FileNotFoundError as error:
-        print(f"{error.filename} is not installed; run tools/deps.sh")
+        print(f"{error.filename} is not installed; run tools/test.sh --suite lint")
         return False
     if stamp and "[clang-diagnostic-error]" in result.stdout and len(halves := split_unit(command)) > 1:
         print(f"slow: files of different targets use the same name, so clang-tidy reads them apart\n{result.stdout[:500]}")

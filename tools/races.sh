@@ -45,6 +45,7 @@ build_caf
   -Dcpp_args='-g1 -Wno-tsan' -Dcpp_link_args="-Wl,-rpath,$caf" >/dev/null
 ninja -C "$build" tools/holdfastd/holdfastd tools/chaos/holdfastd-unsafe tests/unit/runtime/unit_{runtime,tasks} | tail -n 1
 [ "${1:-}" != --build-only ] || exit 0
+tools/install_python.sh build/test
 tools/build.sh quick build/test tools/holdfast/holdfast chaos
 ln -sf "$PWD/build/test/tools/holdfast/holdfast" "$build/tools/holdfast/holdfast" # tests look for it beside the daemon
-exec python3 tests/soak/races.py "$build" build/test "$@"
+exec build/test/python/bin/python3 tests/soak/races.py "$build" build/test "$@"

@@ -77,7 +77,7 @@ build=build/release
 chaos=$build/tools/chaos/holdfast-chaos
 daemon=$build/tools/holdfastd/holdfastd
 cli=$build/tools/holdfast/holdfast
-pytest=(/usr/bin/python3 -m pytest --verbose "--build=$build")
+pytest=(python3 -m pytest --verbose "--build=$build")
 declare -A passed=() skipped=()
 failed=
 reached=" " # names of the scenarios that were begun
@@ -258,10 +258,12 @@ closing() {
 }
 
 ./tools/deps.sh soak
+tools/install_python.sh "$build"
+PATH=$PWD/$build/python/bin:$PATH
 for name in ${chosen[*]:-all}; do
   case $name in
     sanitize* | races | fresh-root) ;; # these make their own builds
-    *) tools/build.sh release "$build"; break ;;
+    *) CXX="ccache /usr/bin/g++" tools/build.sh release "$build"; break ;; # the compiler of the packages
   esac
 done
 begun=$SECONDS

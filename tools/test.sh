@@ -52,8 +52,8 @@ phase_done() { # name
 }
 
 ./tools/deps.sh "$packages"
-[ "$tier" != all ] || tools/install_ruff.sh "$build" ||
-  echo "test.sh: ruff could not be installed from PyPI; its check will count as skipped" >&2
+tools/install_python.sh "$build"
+PATH=$(realpath "$build")/python/bin:$PATH
 phase_done install
 
 # Most tests wait more than they compute. The upper limit bounds their memory.

@@ -122,7 +122,7 @@ def main():
         try:
             import pytest
         except ImportError:
-            print("skipped: running the planted file needs the package python3-pytest")
+            print("skipped: running the planted file needs pytest; run tools/install_python.sh")
             return
         check_outdated_build(root, file)
     check_against_pytest(pytest)

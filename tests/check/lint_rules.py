@@ -42,13 +42,13 @@ def check(source, real_build, root, build):
         assert (found, result.returncode) == (tools, int(bool(tools))), result
         return result.stdout
 
-    (build / "ruff").symlink_to(real_build / "ruff")
-    installed = set(FAULTS) if (build / "ruff/bin/ruff").exists() else set(FAULTS) - {"ruff"}
+    (build / "python").symlink_to(real_build / "python")
+    installed = set(FAULTS)
     if b"version 14." not in subprocess.check_output(["clang-format", "--version"]):
         installed.remove("clang-format")
     if not shutil.which("clang-tidy-22"):
         installed.remove("clang-tidy")
-    (build / "compile_commands.json").write_text(json.dumps([{"file": "main.cpp", "command": "c++ -std=c++20 -c main.cpp"}]))
+    (build / "compile_commands.json").write_text(json.dumps([{"file": "main.cpp", "command": "c++ -std=c++23 -c main.cpp"}]))
     for name in (".clang-format", ".clang-tidy", "ruff.toml"):
         shutil.copy(source / name, root)
     git("init")
@@ -71,7 +71,7 @@ def check(source, real_build, root, build):
         for name in edited:
             (root / f"actors/{name}").mkdir(parents=True, exist_ok=True)
             (root / f"actors/{name}/{name}.cpp").write_text(f"int {name} = {len(edited)};\n")
-        (build / "compile_commands.json").write_text(json.dumps([{"command": f"c++ -std=c++20 -Itarget{len(edited)} -c main.cpp"}]))
+        (build / "compile_commands.json").write_text(json.dumps([{"command": f"c++ -std=c++23 -Itarget{len(edited)} -c main.cpp"}]))
         assert sorted(re.findall(r"clang-tidy reads actors/(\w+)", expect_findings(set()))) == edited
 
     add_faults("tests")

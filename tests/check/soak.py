@@ -25,6 +25,7 @@ tick 1
 """
 STUBS = {
     "tools/deps.sh": "",
+    "tools/install_python.sh": "",
     "tools/build.sh": "",
     "tools/sanitize.sh": "",
     "tools/races.sh": "",
@@ -50,7 +51,7 @@ def lay_out(root, source, scenarios, shorter):
     (root / "tests/chaos").mkdir(parents=True)
     for name in scenarios:
         (root / f"tests/chaos/{name}.chaos").touch()
-    script = re.sub(r"\$?SECONDS", "$(<clock)", (source / "tools/soak.sh").read_text()).replace("/usr/bin/python3", "python3")
+    script = re.sub(r"\$?SECONDS", "$(<clock)", (source / "tools/soak.sh").read_text())
     for name in shorter:
         script, found = re.subn(rf"^readonly {name}=\d+", f"readonly {name}=1", script, flags=re.M)
         assert found == 1, f"soak.sh: {name}"

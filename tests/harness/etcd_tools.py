@@ -9,7 +9,6 @@ import queue
 import socket
 import ssl
 import subprocess
-import sys
 import tempfile
 
 from cluster_harness import STEADY, Cluster
@@ -17,14 +16,11 @@ from cluster_tools import expect
 from harness import PASSWORD, USER, client_context, free_port, need_program, skip, wait_for
 from timing import DEADLINE
 
-DEBIANS_PYTHON = "/usr/bin/python3"
 try:
     import grpc
     from google.protobuf import descriptor_pb2, message_factory
 except ImportError:
-    if sys.executable != DEBIANS_PYTHON and os.path.exists(DEBIANS_PYTHON):
-        os.execv(DEBIANS_PYTHON, [DEBIANS_PYTHON, *sys.argv])
-    skip("needs the packages python3-grpcio and python3-protobuf")
+    skip("needs grpcio and protobuf: use the interpreter that tools/install_python.sh makes")
 
 # Name: service, request, response, gateway path.
 METHODS = {

@@ -1,6 +1,6 @@
 """Scripts get the same results from consecutive releases, except for additions and the entries of commands/differences.toml.
 
-    /usr/bin/python3 -m pytest tests/previous/same_commands.py --holdfastd HOLDFASTD --holdfast HOLDFAST
+    build/test/python/bin/python3 -m pytest tests/previous/same_commands.py --holdfastd HOLDFASTD --holdfast HOLDFAST
 
 Each release runs with its own CLI on fresh nodes. Every conflict belongs under "Breaking" in the changelog.
 """

@@ -26,7 +26,7 @@ def runs(sanitized, plain):
         return [sys.executable, next(TESTS.glob(f"**/{name}.py")), daemon, *arguments]
 
     def cases(name, selected=""):
-        return ["/usr/bin/python3", "-m", "pytest", next(TESTS.glob(f"integration/*/test_{name}.py")), "-k", selected,
+        return [sys.executable, "-m", "pytest", next(TESTS.glob(f"integration/*/test_{name}.py")), "-k", selected,
                 f"--build={plain}", f"--holdfastd={daemon}"]
 
     def scenario(name):

@@ -1,5 +1,5 @@
 # The agent that runs a machine's jobs. The CLI links it, and the daemon contains it as one static file.
-embed = [find_program('python3'), files('embed.py'), '@OUTPUT@']
+embed = [python, files('embed.py'), '@OUTPUT@']
 agent_sources = [files('agent_loop.cpp', 'api_client.cpp', 'commands.cpp', 'connection.cpp', 'host.cpp', 'job_log.cpp',
     'job_runner.cpp', 'rules.cpp', 'server_trust.cpp', 'setup.cpp'),
   custom_target('agent_files', output: 'embedded_files.cpp', input: ['helper.sh', 'holdfast-agent.service'],

@@ -9,7 +9,7 @@ from collections.abc import Generator
 from timing import DEADLINE
 
 SCRATCH = bytearray(4 << 20)
-Steps = Generator[int, None, None]  # yields the event that it waits for
+Steps = Generator[int]  # yields the event that it waits for
 
 
 @dataclasses.dataclass

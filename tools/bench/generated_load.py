@@ -24,7 +24,7 @@ def program():
     """It is no target of Meson: so the product's build needs no nghttp2, and a debug build is loaded as hard as any."""
     if not PROGRAM.exists() or any(path.stat().st_mtime > PROGRAM.stat().st_mtime for path in SOURCES.iterdir()):
         PROGRAM.parent.mkdir(exist_ok=True)
-        done = subprocess.run(["g++", "-std=c++20", "-O2", "-Wall", "-Wextra", "-Wconversion", "-Wshadow", "-pthread",
+        done = subprocess.run(["g++", "-std=c++23", "-O2", "-Wall", "-Wextra", "-Wconversion", "-Wshadow", "-pthread",
                                *sorted(SOURCES.glob("*.cpp")), "-o", PROGRAM, "-lnghttp2", "-lssl", "-lcrypto"])
         assert done.returncode == 0, "the generator does not compile; tools/deps.sh bench installs what it needs"
     return PROGRAM

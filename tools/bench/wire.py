@@ -9,7 +9,7 @@ from harness import client_context
 
 TIMEOUT = 120
 Response = tuple[int, bytes]
-Conversation = Generator[bytes, Response, None]  # yields a request and is resumed with its response
+Conversation = Generator[bytes, Response]  # yields a request and is resumed with its response
 
 
 def request(method: str, path: str, token: str, body: bytes = b"", headers: str = "Content-Type: application/json") -> bytes:

@@ -6,6 +6,6 @@ page_data = custom_target('page_files', output: 'page_files.cpp',
     'ui/events.js', 'ui/links.js',
     'ui/service_views.js', 'ui/supervision_views.js', 'ui/key_views.js', 'ui/key_editor.js', 'ui/machine_views.js',
     'ui/machine_progress.js', 'ui/job_log.js', 'ui/inspection_views.js'),
-  command: [find_program('python3'), files('embed.py'), '@OUTPUT@', '@INPUT@'])
+  command: [python, files('embed.py'), '@OUTPUT@', '@INPUT@'])
 page_dep = declare_dependency(link_with: static_library('holdfast_page', page_data, include_directories: root_inc,
   override_options: 'unity=off'))

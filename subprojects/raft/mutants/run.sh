@@ -36,7 +36,7 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 command -v ccache >/dev/null && cache=ccache || cache=
 linker=${CXX:-c++}
-compiler="$cache $linker -std=c++20 -O1 -w -Icopy/include -Icopy -Icopy/tests"
+compiler="$cache $linker -std=c++23 -O1 -w -Icopy/include -Icopy -Icopy/tests"
 export CCACHE_NOHASHDIR=1
 printf '#include <doctest/doctest.h>\n' | $linker -E -x c++ - >/dev/null 2>&1 && rules=yes || rules=
 

@@ -27,7 +27,7 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 command -v ccache >/dev/null && cache=ccache || cache=
 linker=${CXX:-c++}
-compiler="$cache $linker -std=c++20 -O1 -w -DDOCTEST_CONFIG_SUPER_FAST_ASSERTS"
+compiler="$cache $linker -std=c++23 -O1 -w -DDOCTEST_CONFIG_SUPER_FAST_ASSERTS"
 compiler="$compiler -Icopy/include -Icopy/src -Icopy/tests"
 export CCACHE_NOHASHDIR=1
 printf '#include <doctest/doctest.h>\n' | $linker -E -x c++ - >/dev/null 2>&1 ||

@@ -31,7 +31,7 @@ class Style(NamedTuple):
     dim: bool = False
     reverse: bool = False
 
-    def after(self, code: int) -> "Style":
+    def after(self, code: int) -> Style:
         """Applies one parameter of an SGR escape sequence."""
         if 30 <= code <= 37:
             return self._replace(color=PALETTE[code - 30])

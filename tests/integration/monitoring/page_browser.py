@@ -1,7 +1,5 @@
-"""Debian's Chromium, driven by keys alone, and what can be measured of a page in it. Import it before anything is started: the
-test begins anew with Debian's own Python when that alone has selenium."""
+"""Debian's Chromium, driven by keys alone, and what can be measured of a page in it."""
 import json
-import os
 import shutil
 import sys
 
@@ -10,15 +8,12 @@ from cluster_tools import expect
 from harness import need_program, skip, wait_for
 from timing import DEADLINE, sized
 
-DEBIANS_PYTHON = "/usr/bin/python3"
 try:
     from selenium import webdriver
     from selenium.webdriver.chrome.service import Service
     from selenium.webdriver.common.keys import Keys
 except ImportError:
-    if sys.executable != DEBIANS_PYTHON and os.path.exists(DEBIANS_PYTHON):
-        os.execv(DEBIANS_PYTHON, [DEBIANS_PYTHON, *sys.argv])
-    skip("needs the package python3-selenium")
+    skip("needs selenium: use the interpreter that tools/install_python.sh makes")
 need_program("chromium")
 need_program("chromedriver")
 

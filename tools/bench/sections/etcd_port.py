@@ -29,7 +29,7 @@ class EtcdPort(Holdfast):  # type: ignore[misc]
         for node in self.nodes:
             node.extra += ["--etcd-port", str(self.port)]
 
-    def start(self) -> "EtcdPort":
+    def start(self) -> EtcdPort:
         super().start()
         active, name = self.leader(), ACCOUNT["name"]
         api = active.client()

@@ -22,7 +22,8 @@ def cli_of(bench: Any) -> str:
 def hand_off_ms(system: Any, cli: str) -> float:
     """From the end of one command to the start of the one that waits for its lock; the median of seven."""
     if system.name == "etcd":
-        client = [shutil.which("etcdctl"), "--endpoints", f"https://127.0.0.1:{system.leader().port}", "--cacert", system.certificate]
+        client = [shutil.which("etcdctl") or "etcdctl", "--endpoints", f"https://127.0.0.1:{system.leader().port}",
+                  "--cacert", system.certificate]
     else:
         client = [cli, "--insecure", "-E", system.url()]
 
