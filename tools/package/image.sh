@@ -23,7 +23,11 @@ version=$("$top/bin/holdfastd" --version | cut -d ' ' -f 2) ||
 rm -rf "${top:?}"/{etc,install.sh,systemd,sysusers.d,bin/holdfast-chaos,bin/*.so,share/holdfast-chaos}
 libraries=$(env -u LD_LIBRARY_PATH ldd "$top"/bin/* | awk '/^\t/ { print $2 == "=>" ? $3 : $1 }' | sort -u)
 while read -r path; do
-  [[ $path != /* || $path == "$top"/* ]] || install -D "$path" "$root$path"
+  case $path in
+    "$top"/* | [!/]*) ;;
+    /lib* | /usr/lib*) install -D "$path" "$root$path" ;;
+    *) install -D -t "$root/usr/lib" "$path" ;; # the image has no ld.so.cache, so its loader searches only the default folders
+  esac
 done <<<"$libraries"
 install -m 644 /usr/share/doc/libc6/copyright "$top/share/licences/libc6.copyright"
 dpkg-query -W -f='libc.so.6 ${Package} ${Version} (source: ${source:Package} ${source:Version})\n' \
