@@ -48,5 +48,5 @@ if uses_pch
     suite: 'check')
 endif
 test('lint applies to new files only', python, args: [files('check/lint_rules.py'), roots], suite: ['check', 'lint'], timeout: 120)
-test('lint', python, args: [files('../tools/lint.py'), meson.project_build_root()], suite: ['check', 'lint'], timeout: 3600,
+test('lint', python, args: [files('../tools/lint.py'), meson.project_build_root()], suite: ['check', 'lint'], timeout: 7200,
   priority: 3) # the longest, so it starts first

@@ -89,7 +89,7 @@ def main():
     assert "breaks.chaos --report-times (exit code 1)" in text and "one failure" in text.splitlines()[-1], text
 
     code, text, calls, _ = soak(source, "sanitize", "one")
-    assert code == 0 and calls.splitlines() == ["deps.sh soak", "sanitize.sh daemon"], calls
+    assert code == 0 and calls.splitlines() == ["deps.sh soak", "install_python.sh build/release", "sanitize.sh daemon"], calls
     code, text, calls, _ = soak(source, "0.001 all", "very-long", shorter=())
     assert code == 0 and " 0 parts and 0 scenarios not reached, no failure" in text, text
     assert "build.sh release" in calls and "fresh_root.sh" in calls and "run.sh --for" not in calls, calls

@@ -4,6 +4,8 @@
 #include "tools/chaos/cluster/json_edit.hpp"
 #include "tools/chaos/workload/workload.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <set>
 
@@ -103,7 +105,7 @@ asio::awaitable<void> final_state::read_hashes() {
       const auto hash = member_of(got.body, "StateHash").value_or("");
       const auto index = member_of(got.body, "StateIndex").value_or("");
       at.insert(index);
-      state.state = hash.empty() ? "" : hash + " at index " + index;
+      state.state = hash.empty() ? "" : fmt::format("{} at index {}", hash, index);
     }
     if (at.size() <= 1)
       co_return;
