@@ -222,7 +222,16 @@ asio::awaitable<void> trusting_admins::run_remedy(member& at, remedy_command com
   if (lost_before.empty()) {
     const auto before = running_members().size();
     const auto lost = co_await lost_service(cluster_, record_, service_limit());
-    if (!lost.empty() && running_members().size() == before && !had_unseen_fault(record_, began))
+    bool is_harmful =
+        !lost.empty() && running_members().size() == before && !had_unseen_fault(record_, began);
+    // A refusal that changed nothing is not the cause: the clients may have filled a small disk meanwhile.
+    if (is_harmful && ran.status == 1 && command.stopped_member == 0) {
+      const auto peers = co_await commands_.read_peers();
+      is_harmful = !peers || !std::ranges::all_of(cluster_.enrolled(), [&peers](const member* one) {
+        return is_listed(*peers, one->id);
+      });
+    }
+    if (is_harmful)
       record_.diagnosis.add(
           report_property::safe_advice,
           fmt::format("at {} member {} advised {}, and after it {}", instant(began), at.number, text, lost));
