@@ -23,11 +23,15 @@ while [ $# -gt 0 ]; do
   esac
   shift
 done
+# The loader may prefer the C++ library of a newer compiler, which the servers do not have.
+debians=$root/build/debian-libraries
+mkdir -p "$debians"
+ln -sf "$(dpkg-query -L "libstdc++6:$(dpkg --print-architecture)" | grep -E '/libstdc\+\+\.so\.6\.[0-9.]+$')" "$debians/libstdc++.so.6"
+debians+=:/usr/lib/$(uname -m)-linux-gnu
 for program in ${built:+holdfastd/holdfastd holdfast/holdfast chaos/holdfast-chaos chaos/clock_shift.so chaos/simulation.so}; do
   [ -f "$built/tools/$program" ] ||
     { echo "package.sh: $built lacks tools/$program: run meson compile -C $built holdfastd holdfast chaos" >&2; exit 1; }
-  # The loader may prefer the C++ library of a newer compiler, which the servers do not have.
-  [[ $(LD_LIBRARY_PATH=/usr/lib/$(uname -m)-linux-gnu ldd "$built/tools/$program" 2>&1) != *"not found"* ]] ||
+  [[ $(LD_LIBRARY_PATH=$debians ldd "$built/tools/$program" 2>&1) != *"not found"* ]] ||
     { echo "package.sh: $built/tools/$program needs newer libraries than Debian's: leave out --from" >&2; exit 1; }
 done
 
@@ -70,7 +74,7 @@ END
   exit 1
 }
 name=holdfast-$version-$revision-$distribution-$(dpkg --print-architecture)
-"$tree/tools/package/tarball.sh" "$tree/debian" "$work/$name"
+LD_LIBRARY_PATH=$debians "$tree/tools/package/tarball.sh" "$tree/debian" "$work/$name"
 "$tree/tools/package/image.sh" "$work/$name.tar.gz" "$work/$name.image.tar"
 for package in "$work"/*.deb "$work"/*.tar.gz "$work"/*.image.tar; do
   mv "$package" "$out/"

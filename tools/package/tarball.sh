@@ -2,6 +2,8 @@
 # Makes the relocatable tarball from the files that debhelper staged for the packages. tools/package.sh calls it.
 #
 #   tarball.sh DEBIAN_FOLDER FOLDER      fills the new FOLDER and writes FOLDER.tar.gz
+#
+# It bundles the libraries that the loader finds, with LD_LIBRARY_PATH. Each must belong to a Debian package.
 set -euo pipefail
 export LC_ALL=C
 debian=$1
@@ -22,7 +24,7 @@ for unit in "$debian"/holdfastd.service "$debian"/holdfastd.holdfast-*; do
   sed -E 's#/usr/(s?bin|share/doc)/holdfast#/usr/local/\1/holdfast#' "$unit" >"$top/systemd/${name/holdfastd.holdfast/holdfast}"
 done
 
-libraries=$(LD_LIBRARY_PATH=/usr/lib/$(uname -m)-linux-gnu ldd "$top"/bin/* | awk '$2 == "=>" { print $1, $3 }' | sort -u)
+libraries=$(ldd "$top"/bin/* | awk '$2 == "=>" { print $1, $3 }' | sort -u)
 while read -r name path; do
   [ -f "$path" ] || { echo "tarball.sh: the programs need $name, which is not installed" >&2; exit 1; }
   path=$(realpath "$path")
