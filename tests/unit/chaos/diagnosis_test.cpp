@@ -82,6 +82,10 @@ TEST_CASE_FIXTURE(diagnosed_cluster, "only connected members must agree") {
   CHECK(disagree({1, console, {link}}, {1, metrics}));
   faults = {{fault_kind::blocked, 2, 1}, {fault_kind::blocked, 2, 3}};
   CHECK_FALSE(disagree({1, console}, {2, console, {away}}));
+  const reported_finding both{"link-down", "warning", 3, "server-3 cannot reach server-1 or server-2"};
+  faults = {{fault_kind::lossy, 1, 0, 30}, {fault_kind::blocked, 3, 2}};
+  CHECK_FALSE(disagree({3, console, {link}}, {3, doctor, {both}}));
+  CHECK(disagree({3, console}, {3, doctor, {both}}));
 }
 
 TEST_CASE("a remedy is run if the report supports its condition") {

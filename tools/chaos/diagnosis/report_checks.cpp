@@ -219,7 +219,8 @@ private:
   }
 
   /// For each member or link, the rules that are given as causes. `shared`: only what any member can learn of the others.
-  static std::map<std::string, std::set<std::string>> causes_of(const member_report& report, bool shared) {
+  [[nodiscard]] std::map<std::string, std::set<std::string>> causes_of(const member_report& report,
+                                                                       bool shared) const {
     std::map<std::string, std::set<std::string>> out;
     for (const auto& found : report.findings) {
       const auto part = blame_of(found);
@@ -229,9 +230,12 @@ private:
         out[fmt::format("member {}", found.member)].insert(found.rule);
         continue;
       }
-      for (const auto end : link_ends(found))
-        out[fmt::format("the link {}-{}", std::min(found.member, end), std::max(found.member, end))].insert(
-            found.rule);
+      for (const auto end : link_ends(found)) {
+        // Under loss, a link fails and returns between two reports.
+        if (!recent_.has(found.member, {fault_kind::lossy}) && !recent_.has(end, {fault_kind::lossy}))
+          out[fmt::format("the link {}-{}", std::min(found.member, end), std::max(found.member, end))].insert(
+              found.rule);
+      }
     }
     return out;
   }
