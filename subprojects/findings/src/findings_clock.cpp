@@ -94,8 +94,9 @@ std::optional<std::int64_t> measured_skew_ms(const msg::member_health& witness, 
 void examine_clocks(const std::vector<examined_member>& members, std::vector<finding>& out) {
   // `doctor` may run on the host with the wrong clock.
   const bool trusts_client = std::ranges::none_of(members, [](const examined_member& one) {
-    return reported_itself(one) && has_clock_fault(one) &&
-           std::abs(skew_from_client_ms(one)) <= skew_warning_ms;
+    const bool is_wrong =
+        has_clock_fault(one) || std::abs(measured_skew_ms(one.health, one.id).value_or(0)) > skew_warning_ms;
+    return reported_itself(one) && is_wrong && std::abs(skew_from_client_ms(one)) <= skew_warning_ms;
   });
   for (const auto& member : members) {
     if (auto found =

@@ -135,6 +135,22 @@ TEST_CASE("doctor: lag, disk, clocks, versions, actors, links") {
   CHECK(severity_of(members, "ahead") == "none");
 }
 
+TEST_CASE("doctor on the host with the wrong clock blames no other member") {
+  for (const std::int64_t ahead_ms : {30'000, -90'000, 14'400'000}) {
+    auto members = cluster();
+    members[0].health.consensus_id = members[0].id;
+    for (const std::size_t other : {1U, 2U}) {
+      members[other].skew_ms = -ahead_ms;
+      auto& row = members[0].health.members.emplace_back();
+      row.consensus_id = members[other].id;
+      row.clock_offset_us = -ahead_ms * 1000;
+      row.clock_error_us = 0;
+    }
+    CHECK(severity_of(members, "the other members'") != "none");
+    CHECK(severity_of(members, "the clock here") == "none");
+  }
+}
+
 TEST_CASE("SYN-16 doctor: a pair whose writes rest on one disk, and a standby without an active node") {
   const auto told = [](const std::string& standby, const std::string& words) {
     std::vector<examined_member> members;
