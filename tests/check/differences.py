@@ -29,7 +29,8 @@ for release in RELEASES:
     with tempfile.TemporaryDirectory() as scratch:
         source = pathlib.Path(scratch)
         for entry in check_out(release, source):
-            compile((source / entry["file"]).read_text(), entry["file"], "exec")
+            if entry["file"].endswith(".py"):
+                compile((source / entry["file"]).read_text(), entry["file"], "exec")
         right = ENTRY.replace("0.4.0", release)
         assert is_accepted(source, right)
         for old, new in (("internal", "harmless"), ("why", ""), ("reason", "cause"), ('["0', '["9'), ("old = \"'", 'old = "absent'),
