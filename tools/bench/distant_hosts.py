@@ -11,6 +11,7 @@ import struct
 import subprocess
 import sys
 import time
+from typing import Self
 
 from netns import Hosts, sh
 
@@ -40,7 +41,7 @@ print(time.monotonic() - began)
 
 
 class DistantHosts(Hosts):  # type: ignore[misc]
-    def __enter__(self) -> DistantHosts:
+    def __enter__(self) -> Self:
         super().__enter__()
         self.devices = [self.add_device(number) for number in range(1, len(self.names) + 1)]
         self.link = multiprocessing.RawArray("d", 3)

@@ -11,7 +11,7 @@ import secrets
 import sys
 import time
 from collections.abc import Iterator
-from typing import NamedTuple
+from typing import NamedTuple, Self
 
 import _paths  # noqa: F401
 from cluster_harness import STEADY, Cluster
@@ -31,7 +31,7 @@ class Style(NamedTuple):
     dim: bool = False
     reverse: bool = False
 
-    def after(self, code: int) -> Style:
+    def after(self, code: int) -> Self:
         """Applies one parameter of an SGR escape sequence."""
         if 30 <= code <= 37:
             return self._replace(color=PALETTE[code - 30])

@@ -79,7 +79,7 @@ def chain_to(node, *steps):
             waits, = (line for line in stream.do(Do="why") if line["Kind"] == "waits")
             chains = [[f"{step['Actor']} on {step['Name']}: {step['Text']}" for step in chain["Steps"]] for chain in waits["Chains"]]
             seen.extend(chains)
-            return any(len(chain) == len(steps) and all(map(re.match, steps, chain, strict=True)) for chain in chains)
+            return any(len(chain) == len(steps) and all(re.match(*pair) for pair in zip(steps, chain, strict=True)) for chain in chains)
 
         try:
             wait_for(found, 30, f"the chain {steps}", step=0.2)

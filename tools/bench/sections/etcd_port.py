@@ -3,7 +3,7 @@ import json
 import pathlib
 import statistics
 import time
-from typing import Any
+from typing import Any, Self
 
 from lineup import Lineup, column, combined
 from sections.peers import KEYS, add_etcd, best_of_both
@@ -29,7 +29,7 @@ class EtcdPort(Holdfast):  # type: ignore[misc]
         for node in self.nodes:
             node.extra += ["--etcd-port", str(self.port)]
 
-    def start(self) -> EtcdPort:
+    def start(self) -> Self:
         super().start()
         active, name = self.leader(), ACCOUNT["name"]
         api = active.client()
