@@ -274,6 +274,7 @@ write_request write_request_of(request_context& ctx, const kind& desc, std::stri
   request.body = std::move(body);
   request.force = ctx.force();
   request.strict = ctx.query_flag("strict");
+  request.declarative = ctx.query_flag("declarative");
   request.now = ctx.shared.now();
   if (request.key.empty()) // only a creation needs them
     request.fresh = draw_fresh_values();

@@ -100,6 +100,7 @@ write_plan finish(transaction_draft& draft, const write_request& request, const 
   plan.status = status;
   if (desc.rules->warnings)
     plan.warnings = desc.rules->warnings(object, draft);
+  plan.warnings.insert(plan.warnings.begin(), draft.warnings().begin(), draft.warnings().end());
   std::string after(*draft.get(desc.name, key));
   // The creator has sent all that is in the object, except for its secret.
   plan.body = status == http_status::created ? shown_to(request.asker, desc.name, key, std::move(after))

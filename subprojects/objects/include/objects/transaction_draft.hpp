@@ -12,6 +12,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 namespace holdfast::api {
 
@@ -53,6 +54,9 @@ public:
   [[nodiscard]] bool is_changed(std::string_view prefix, std::string_view key) const {
     return changed_.contains(full_key(prefix, key));
   }
+  /// For the response to the write: a consequence that its client may not expect.
+  void warn(std::string text) { warnings_.push_back(std::move(text)); }
+  [[nodiscard]] const std::vector<std::string>& warnings() const { return warnings_; }
   /// The transaction: preconditions and mutations in key order. Principal, time and answer are left unset.
   [[nodiscard]] msg::transaction take();
 
@@ -66,6 +70,7 @@ private:
   std::size_t bytes_ = 0;
   std::map<full_key, std::optional<std::string>, std::less<>> changed_;
   std::map<full_key, msg::expectation> expected_; ///< for objects that exist; absent ones must stay absent
+  std::vector<std::string> warnings_;
 };
 
 } // namespace holdfast::api

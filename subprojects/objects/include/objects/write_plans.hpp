@@ -43,6 +43,9 @@ struct write_request {
   const identity* asker = nullptr;
   bool strict = false; ///< `?strict=true`: the kind's rules may refuse what they otherwise warn about
   std::string_view client_ip{}; ///< from which the request came; outlives it
+  /// `?declarative=true`: the body comes from a file that is applied again and again, so the kind's rules repeat no
+  /// irreversible step for it.
+  bool declarative = false;
 };
 
 struct write_plan {
