@@ -731,6 +731,46 @@ components:
         pool/add-parameters: {type: object, additionalProperties: true}
         pool/remove-parameters: {type: array, items: {type: string}}
         pool/wait-timeout: {type: string}
+    DiskReport:
+      type: object
+      properties:
+        Name: {type: string}
+        Bytes: {type: integer}
+        HasData: {type: boolean}
+    HardwareReport:
+      type: object
+      properties:
+        Ports: {type: array, items: {type: string}}
+        SystemUUID: {type: string}
+        Serial: {type: string}
+        Disks: {type: array, items: {$ref: "#/components/schemas/DiskReport"}}
+    EraseRequest:
+      type: object
+      properties:
+        Ports: {type: array, items: {type: string}}
+        SystemUUID: {type: string}
+        Serial: {type: string}
+        Disks: {type: array, items: {$ref: "#/components/schemas/DiskReport"}}
+        Disk: {$ref: "#/components/schemas/DiskReport"}
+        Label: {type: string}
+        Unfinished: {type: boolean}
+    UsedOrder:
+      type: object
+      properties:
+        ID: {type: string}
+    MachineName:
+      type: object
+      properties:
+        Uuid: {type: string}
+        Name: {type: string}
+    NextSecret:
+      type: object
+      properties:
+        Secret: {type: string}
+    NextToken:
+      type: object
+      properties:
+        Token: {type: string}
     MachineGrants:
       type: object
       properties:
@@ -1252,6 +1292,7 @@ components:
     path: {name: path, in: path, required: true, schema: {type: string}}
     command: {name: command, in: path, required: true, schema: {type: string}}
     consistency: {name: consistency, in: query, schema: {type: string, enum: [linear, local]}, description: "linear (default): proven current. local: what this node has applied."}
+    declarative: {name: declarative, in: query, schema: {type: boolean}, description: "Do not begin an installation that the machine has been through."}
     strict: {name: strict, in: query, schema: {type: boolean}, description: "Refuse a template that does not parse, instead of storing it with a warning."}
     force: {name: force, in: query, schema: {type: boolean}, description: "Counts for the stage of a machine, moves in pools, the secret of secure params and the removal of a member."}
     idempotency: {name: Idempotency-Key, in: header, schema: {type: string, maxLength: 200}, description: "A repeat of the request with the same key gets the first answer and changes nothing, also after a failover; another request with a used key is refused with 422."}
@@ -1338,7 +1379,7 @@ paths:
       operationId: previewWrites
       tags: [objects]
       summary: "The responses that these creations and patches would get, in order. Nothing is written."
-      parameters: [{$ref: "#/components/parameters/force"}, {$ref: "#/components/parameters/strict"}]
+      parameters: [{$ref: "#/components/parameters/force"}, {$ref: "#/components/parameters/strict"}, {$ref: "#/components/parameters/declarative"}]
       requestBody: {required: true, content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/PreviewedWrite"}}}}}
       responses:
         "200": {description: Done., content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/PreviewResult"}}}}}
@@ -2330,7 +2371,7 @@ paths:
       operationId: createObject
       tags: [objects]
       summary: "Create an object. Jobs: 201 a new job, 202 the incomplete one goes on, 204 no task is left."
-      parameters: [{$ref: "#/components/parameters/idempotency"}, {$ref: "#/components/parameters/force"}, {$ref: "#/components/parameters/strict"}]
+      parameters: [{$ref: "#/components/parameters/idempotency"}, {$ref: "#/components/parameters/force"}, {$ref: "#/components/parameters/strict"}, {$ref: "#/components/parameters/declarative"}]
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Object"}}}}
       responses:
         "201": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Object"}}}}
@@ -2352,7 +2393,7 @@ paths:
       operationId: replaceObject
       tags: [objects]
       summary: "Replace an object."
-      parameters: [{$ref: "#/components/parameters/idempotency"}, {$ref: "#/components/parameters/force"}, {$ref: "#/components/parameters/strict"}]
+      parameters: [{$ref: "#/components/parameters/idempotency"}, {$ref: "#/components/parameters/force"}, {$ref: "#/components/parameters/strict"}, {$ref: "#/components/parameters/declarative"}]
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Object"}}}}
       responses:
         "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Object"}}}}
@@ -2361,7 +2402,7 @@ paths:
       operationId: patchObject
       tags: [objects]
       summary: "Change an object; 409 when a test fails."
-      parameters: [{$ref: "#/components/parameters/idempotency"}, {$ref: "#/components/parameters/force"}, {$ref: "#/components/parameters/strict"}]
+      parameters: [{$ref: "#/components/parameters/idempotency"}, {$ref: "#/components/parameters/force"}, {$ref: "#/components/parameters/strict"}, {$ref: "#/components/parameters/declarative"}]
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Patch"}}}}
       responses:
         "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Object"}}}}
@@ -2562,6 +2603,56 @@ paths:
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Empty"}}}}
       responses:
         "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/MachineGrants"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v3/inventory:
+    post:
+      operationId: recognizeServer
+      tags: [machines]
+      summary: "The machine that has this hardware, which learns the first port."
+      parameters: [{$ref: "#/components/parameters/idempotency"}]
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/HardwareReport"}}}}
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/MachineName"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v3/machines/{key}/inventory:
+    parameters: [{$ref: "#/components/parameters/key"}]
+    post:
+      operationId: reportHardware
+      tags: [machines]
+      summary: "Record the machine's hardware; 409 if it is another server's."
+      parameters: [{$ref: "#/components/parameters/idempotency"}]
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/HardwareReport"}}}}
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/MachineName"}}}}
+        default: {$ref: "#/components/responses/Error"}
+    delete:
+      operationId: forgetHardware
+      tags: [machines]
+      summary: "Forget the machine's hardware."
+      parameters: [{$ref: "#/components/parameters/idempotency"}]
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/MachineName"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v3/machines/{key}/use-order:
+    parameters: [{$ref: "#/components/parameters/key"}]
+    post:
+      operationId: useEraseOrder
+      tags: [machines]
+      summary: "Use up the order to erase a disk; 409 if the disk must not be written."
+      parameters: [{$ref: "#/components/parameters/idempotency"}]
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/EraseRequest"}}}}
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/UsedOrder"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v3/machines/{key}/next-token:
+    parameters: [{$ref: "#/components/parameters/key"}]
+    post:
+      operationId: getNextMachineToken
+      tags: [machines]
+      summary: "A token that becomes valid when the machine sets this Secret."
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/NextSecret"}}}}
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/NextToken"}}}}
         default: {$ref: "#/components/responses/Error"}
   /api/v3/machines/{key}/grants:
     parameters: [{$ref: "#/components/parameters/key"}]

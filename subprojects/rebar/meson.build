@@ -5,6 +5,8 @@ sources = files('src/content/backing_store.cpp', 'src/content/builtin_objects.cp
   'src/content/content_meta.cpp', 'src/content/feature_flags.cpp', 'src/content/pack_versions.cpp', 'src/content/user_data.cpp',
   'src/default_rules.cpp', 'src/grants/approver.cpp', 'src/grants/assignments.cpp', 'src/grants/content_grants.cpp',
   'src/grants/grant_record.cpp', 'src/grants/job_grants.cpp', 'src/jobs/job_log.cpp', 'src/jobs/job_rules.cpp',
+  'src/install/copied_record.cpp', 'src/install/hardware.cpp', 'src/install/installation.cpp', 'src/install/installer_checks.cpp',
+  'src/install/inventory.cpp', 'src/install/order_rules.cpp', 'src/install/order_use.cpp', 'src/install/user_values.cpp',
   'src/jobs/log_backlog.cpp', 'src/jobs/log_packs.cpp',
   'src/jobs/log_head.cpp', 'src/jobs/log_parts.cpp', 'src/jobs/machine_progress.cpp', 'src/jobs/machine_state.cpp',
   'src/jobs/task_list.cpp', 'src/kind_table.cpp', 'src/machines/machine_match.cpp', 'src/machines/machine_terms.cpp',

@@ -80,7 +80,8 @@ std::vector<std::string> provisioning_findings(const msg::object_view& view, boo
     }
     return true;
   });
-  for (const auto& found : {stalled_machines(view, now), missing_content(view, serves_boot_files)})
+  for (const auto& found :
+       {held_installations(view), stalled_machines(view, now), missing_content(view, serves_boot_files)})
     for (const auto& [rule, what, remedy] : found)
       add(rule, what, remedy);
   return out;

@@ -9,6 +9,8 @@
 #include "rebar/content/feature_flags.hpp"
 #include "rebar/default_rules.hpp"
 #include "rebar/grants/assignments.hpp"
+#include "rebar/install/installation.hpp"
+#include "rebar/install/user_values.hpp"
 #include "rebar/jobs/job_rules.hpp"
 #include "rebar/jobs/machine_progress.hpp"
 #include "rebar/kind_table.hpp"
@@ -79,6 +81,9 @@ std::optional<write_plan> forget_machine(transaction_draft& draft, const write_r
                                          std::string_view key, const json::value& machine) {
   draft.expect_unchanged(boot_progress_prefix, key); // also if there is none: the boot port may be creating it
   draft.remove(boot_progress_prefix, key);
+  for (const auto prefix : {installations_prefix, user_values_prefix})
+    if (draft.exists(prefix, key))
+      draft.remove(prefix, key);
   return end_current_job(draft, request, key, machine);
 }
 

@@ -108,6 +108,16 @@ def check_objects(call):
     for name in ("getMachineToken", "getMachineGrants"):
         call(name, key)
     call("approveMachine", key, body={})
+    call("createBootEnv", body={"Name": "erasing-install"})
+    disk = {"Name": "/dev/sda", "Bytes": 512, "HasData": True}
+    hardware = {"Ports": ["52:54:00:00:00:77"], "SystemUUID": "a", "Serial": "b", "Disks": [disk]}
+    server = call("createMachine", body={"Name": "erased", "HardwareAddrs": hardware["Ports"], "BootEnv": "erasing-install"})["Uuid"]
+    call("reportHardware", server, body=hardware)
+    call("recognizeServer", body=hardware)
+    call("useEraseOrder", server, body=hardware | {"Disk": disk, "Label": "", "Unfinished": False})
+    call("getNextMachineToken", server, body={"Secret": "x" * 16}, fails=True)
+    call("forgetHardware", server)
+    call("deleteMachine", server)
     for name, target in (("renderTemplate", "note"), ("renderTask", "greet"), ("renderBootEnv", "env"), ("renderStage", "setup")):
         call(name, target, key)
     call("findMachine", body={"MacAddrs": ["52:54:00:00:00:01"]})

@@ -47,7 +47,7 @@ def test_current_task_in_a_workflow_with_several_bootenvs(server, holdfast):
         stages.append(server.call("POST", "stages", {"Name": f"stage-{env}", "BootEnv": env, "Tasks": [f"in-{env}"]})["Name"])
     server.call("POST", "workflows", {"Name": "install", "Stages": stages})
     path = key_of(machine := server.call("POST", "machines", {"Name": "web1", "Workflow": "install"}))
-    assert warning(server, "PATCH", path, replace("/CurrentTask", 0)) == ""
+    assert "the server stored" not in warning(server, "PATCH", path, replace("/CurrentTask", 0))
     for _ in range(20):
         server.change(path, Runnable=True)
         job = server.call("POST", "jobs", {"Machine": machine["Uuid"]})
@@ -56,7 +56,8 @@ def test_current_task_in_a_workflow_with_several_bootenvs(server, holdfast):
     assert server.call("GET", path)["WorkflowComplete"]
     said = warning(server, "PATCH", path, replace("/CurrentTask", -1))
     assert "CurrentTask as 7 instead of -1" in said and "CurrentTask to 0" in said and "machines reinstall" in said
-    assert cli_warnings(server, holdfast, "machines", "reinstall", "web1", "--yes") == ""
+    said = cli_warnings(server, holdfast, "machines", "reinstall", "web1", "--yes")
+    assert "will be erased" in said and "the server stored" not in said
 
 
 def test_new_objects(server, holdfast):

@@ -115,6 +115,8 @@ std::vector<finding> with_object_defects(context& c, std::vector<finding> found)
           defects.push_back({"machine-waiting", findings::severity::warning, "", text(row, "What"), text(row, "Remedy")});
         else if (text(row, "Rule") == "installer-loop")
           defects.push_back({"installer-loop", findings::severity::warning, "", text(row, "What"), text(row, "Remedy")});
+        else if (text(row, "Rule") == "installation-held")
+          defects.push_back({"installation-held", findings::severity::warning, "", text(row, "What"), text(row, "Remedy")});
         else if (text(row, "Rule") == "agent-missing")
           defects.push_back({"agent-missing", findings::severity::warning, "", text(row, "What"), text(row, "Remedy")});
         else if (text(row, "Rule") == "content-incomplete")

@@ -9,10 +9,15 @@
 #include "objects/query/projection.hpp"
 #include "objects/text/time_span.hpp"
 #include "rebar/grants/assignments.hpp"
+#include "rebar/install/inventory.hpp"
+#include "rebar/install/order_use.hpp"
+#include "rebar/install/user_values.hpp"
 #include "rebar/machines/machine_match.hpp"
 #include "rebar/machines/pool_moves.hpp"
 #include "rebar/machines/pool_request.hpp"
 #include "rebar/tokens/machine_tokens.hpp"
+#include "rebar/tokens/revocation.hpp"
+#include "util/json_text.hpp"
 
 #include <boost/asio/use_awaitable.hpp>
 
@@ -98,6 +103,29 @@ awaitable<http_response> approve_machine(request_context& ctx) {
   co_return co_await run_write(ctx, std::move(plan));
 }
 
+using machine_planner = write_plan (*)(const msg::view_ptr&, const write_request&);
+
+/// For the requests of agents and installers about their hardware.
+awaitable<http_response> write_hardware(request_context& ctx, machine_planner plan_of, bool names_machine) {
+  std::string body;
+  if (ctx.head().method != http_method::del)
+    body = co_await ctx.json_body(longest_machine_wish);
+  const auto request = write_request_of(ctx, *find_kind("machines"),
+                                        names_machine ? std::string(ctx.param("key")) : "", std::move(body));
+  planner plan = [&request, plan_of](const msg::view_ptr& view) { return plan_of(view, request); };
+  co_return co_await run_write(ctx, std::move(plan));
+}
+
+awaitable<http_response> post_next_token(request_context& ctx) {
+  constexpr std::size_t longest_body = 4096;
+  const auto body = co_await ctx.json_body(longest_body);
+  const auto view = co_await ctx.view();
+  const auto asked = json::parse(body);
+  const auto token = next_machine_token(*view, *ctx.who, ctx.param("key"),
+                                        asked ? json::text_at(*asked, "Secret") : "", ctx.shared.now());
+  co_return json_response(msg::json_object().text("Token", token).take());
+}
+
 awaitable<http_response> get_machine_grants(request_context& ctx) {
   const auto view = co_await ctx.view();
   const auto key = locate(kind_of(ctx), ctx.param("key"), *view);
@@ -105,7 +133,13 @@ awaitable<http_response> get_machine_grants(request_context& ctx) {
   if (!stored)
     throw api_error(not_found(ctx.head().method_name, "machines", ctx.param("key")));
   ctx.require("machines", "get", *key);
-  auto show = [&] { return shown_grants(machine_grants(*view, projection::all_fields().parse(*stored))); };
+  auto show = [&] {
+    const auto machine = projection::all_fields().parse(*stored);
+    auto grants = machine_grants(*view, machine);
+    for (auto& entry : machine_written(user_values_of(*view, *key), machine))
+      grants.unapproved.insert(std::move(entry));
+    return shown_grants(std::move(grants));
+  };
   co_return json_response(co_await ctx.made(std::move(show)));
 }
 
@@ -151,6 +185,19 @@ void add_machine_routes(router& routes) {
              admit::right("machines", "update:/Pool", "key"), release_machine);
   routes.add(http_method::post, "machines/{key}/approve", admit::right("machines", "update:/Meta", "key"),
              approve_machine);
+  const auto writing = [](machine_planner plan_of, bool names_machine = true) {
+    return [=](request_context& ctx) { return write_hardware(ctx, plan_of, names_machine); };
+  };
+  routes.add(http_method::post, "inventory", admit::part_of_right("machines", "whoami"),
+             writing(plan_recognition, false));
+  routes.add(http_method::post, "machines/{key}/inventory", admit::right("machines", "update:/Meta", "key"),
+             writing(plan_inventory));
+  routes.add(http_method::del, "machines/{key}/inventory", admit::right("machines", "update:/Meta", "key"),
+             writing(plan_inventory_removal));
+  routes.add(http_method::post, "machines/{key}/use-order", admit::right("machines", "update:/Workflow", "key"),
+             writing(plan_order_use));
+  routes.add(http_method::post, "machines/{key}/next-token", admit::right("machines", "token", "key"),
+             post_next_token);
   // The grants name users, which a machine's token must not learn.
   routes.add(http_method::get, "machines/{key}/grants", admit::right("users", "list"), get_machine_grants);
   routes.add(http_method::post, "whoami", admit::part_of_right("machines", "whoami"), post_whoami);

@@ -55,6 +55,7 @@ inline constexpr rule rule_table[] = {
     {"machine-waiting"},
     {"machines-trusted"},
     {"installer-loop"},
+    {"installation-held"},
     {"agent-missing"},
     {"content-incomplete"},
     // A member.

@@ -5,6 +5,7 @@
 #include "objects/name_rules.hpp"
 #include "objects/query/projection.hpp"
 #include "rebar/grants/grant_record.hpp"
+#include "rebar/install/installation.hpp"
 #include "rebar/network/address_owners.hpp"
 #include "rebar/render/text_forms.hpp"
 #include "store/comparable_view.hpp"
@@ -22,7 +23,7 @@ namespace {
 
 json::document machine_fields(const msg::object_view& view, std::string_view key) {
   const auto stored = view.get("machines", key);
-  return stored ? projection({"Name", "Arch", "Address", "HardwareAddrs"}).parse(*stored)
+  return stored ? projection({"Name", "Arch", "Address", "HardwareAddrs", "Meta"}).parse(*stored)
                 : json::document(rapidjson::kObjectType);
 }
 
@@ -135,6 +136,9 @@ std::optional<boot_template> boot_locator::machine_template(const std::string& p
         const auto ip = net::is_ip(name) ? name : entry.by_address ? ip_address(fields) : "";
         return ip.empty() || !is_foreign_host(*view_, fields, host_at(ip, client));
       });
+  if (found.size() == 1 && is_installer(found.front().boot_env))
+    if (const auto machine = machine_fields(*view_, found.front().machine); is_held(installation_of(machine)))
+      refuse_boot_request(http_status::not_found, hold_text(machine) + ". See holdfast doctor");
   if (found.size() <= 1)
     return found.empty() ? std::nullopt : std::optional(found.front());
   std::vector<std::string> names;
@@ -252,6 +256,15 @@ boot_location boot_locator::script_for(const msg::view_ptr& view, const std::str
     return when_unpacked(std::move(*file));
   if (!machines_with(*view, {mac}).empty())
     return {};
+  // Another port of a known server. Anyone can report one, so it gets only a bootenv that verifies the hardware.
+  if (const auto known = machines_reporting(*view, mac); !known.empty()) {
+    const auto own = hardware_addresses(*view, *known.begin());
+    auto file = known.size() == 1 && !own.empty() ? machine_template("/" + *own.begin() + ".ipxe", client)
+                                                  : std::nullopt;
+    if (!file || !checks_orders(*view, file->boot_env))
+      return {};
+    return when_unpacked(std::move(*file));
+  }
   if (auto file = paths_.of_unknown_machines("/default.ipxe"))
     return std::move(*file);
   return {};

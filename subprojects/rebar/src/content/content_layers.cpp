@@ -12,6 +12,7 @@
 #include "rebar/content/content_meta.hpp"
 #include "rebar/content/pack_versions.hpp"
 #include "rebar/grants/assignments.hpp"
+#include "rebar/install/order_rules.hpp"
 #include "rebar/network/machine_addresses.hpp"
 #include "rebar/params/param_schema.hpp"
 #include "rebar/render/template_checks.hpp"
@@ -282,6 +283,7 @@ void insert(transaction_draft& draft, pack& p, const content_request& request, b
       if (desc.name == "machines") {
         const auto before = json::parse_stored(draft.base().get(desc.name, key));
         follow_addresses(draft, as_write(request), before ? &*before : nullptr, object, object.GetAllocator());
+        follow_installation(draft, as_write(request), {before ? &*before : nullptr}, object, object.GetAllocator());
         follow_assignments(draft, as_write(request), before ? &*before : nullptr, object, object.GetAllocator());
       }
       put_object(draft, desc, key, object, object.GetAllocator(), name, true);

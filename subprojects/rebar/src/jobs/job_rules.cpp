@@ -11,6 +11,8 @@
 #include "objects/text/stored_json.hpp"
 #include "objects/text/time_span.hpp"
 #include "rebar/grants/assignments.hpp"
+#include "rebar/install/installation.hpp"
+#include "rebar/install/order_rules.hpp"
 #include "rebar/jobs/job_log.hpp"
 #include "rebar/jobs/job_machine.hpp"
 #include "rebar/jobs/machine_progress.hpp"
@@ -210,7 +212,10 @@ write_plan plan_new_job(transaction_draft draft, const write_request& request, j
   if (!json::flag_at(*machine, "Available"))
     conflict(machine_key, "is not available");
   const auto state = last && is_for_current_task(*machine, *last) ? json::string_at(*last, "State") : "";
-  const auto next = transition(&was, job_request{context, state == "finished"}, task_sources_in(draft));
+  job_request asked{context, state == "finished"};
+  if (is_held(installation_of(*machine)))
+    asked.obstacle = "Not started: " + hold_text(*machine) + ". " + order_remedy(*machine);
+  const auto next = transition(&was, std::move(asked), task_sources_in(draft));
   const bool runs = next.makes_job && next.failure.empty();
   write_plan plan;
   // An incomplete job goes on before a new one is made.
@@ -223,6 +228,7 @@ write_plan plan_new_job(transaction_draft draft, const write_request& request, j
   if (!next.makes_job && next.list == was)
     return plan;
   put_task_list(next.list, *machine, machine->GetAllocator());
+  follow_installer_progress(draft, was, *machine, machine->GetAllocator());
   if (next.makes_job)
     put_next_job(draft, request, job, *machine, next, last ? &*last : nullptr);
   follow_pool_status(draft.base(), *machine, machine->GetAllocator(), next.failure.empty());

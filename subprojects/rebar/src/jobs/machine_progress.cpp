@@ -5,10 +5,12 @@
 #include "objects/validation.hpp"
 #include "rebar/boot/images.hpp"
 #include "rebar/grants/assignments.hpp"
+#include "rebar/install/order_rules.hpp"
 #include "rebar/jobs/machine_state.hpp"
 #include "rebar/machines/boot_progress.hpp"
 #include "rebar/network/machine_addresses.hpp"
 #include "util/json_texts.hpp"
+#include "util/shell_word.hpp"
 
 namespace holdfast::api {
 namespace {
@@ -40,6 +42,20 @@ std::vector<std::string> unbootable_assignments(const transaction_draft& draft, 
       if (!is_available(draft.get("bootenvs", name).value_or("")) && lacks_only_iso_contents(draft, "bootenvs", name))
         out.push_back("BootEnv " + name + " is not available");
   return out;
+}
+
+/// Leaves the machine as it is where a file would install it again.
+void keep_installed_system(transaction_draft& draft, const task_list& was, task_list& next, json::value& machine,
+                           json::allocator& memory) {
+  const auto key = json::string_at(machine, "Uuid");
+  draft.warn(json::string_at(machine, "Name") +
+             " has already been through this installation, so it is not installed again and keeps its Workflow, "
+             "Stage and BootEnv. To erase it, run `holdfast machines " +
+             (next.workflow.empty() ? "bootenv " + key + ' ' + util::shell_word(next.boot_env)
+                                    : "reinstall " + key + " --workflow " + util::shell_word(next.workflow)) +
+             '`');
+  next = was;
+  json::set_text(machine, "Workflow", was.workflow, memory);
 }
 
 } // namespace
@@ -87,13 +103,19 @@ void follow_machine(transaction_draft& draft, const write_request& request, cons
                                                  status == json::text_at(*before, "PoolStatus"));
   const bool chose_tasks = write.wanted.tasks != was.tasks;
   const bool by_machine = write.by_machine;
-  const auto verdict = transition(before ? &was : nullptr, std::move(write), sources_in(draft));
+  const machine_change change{before, origin_of_record(draft, request, before, after),
+                              write.wanted.current == 0 && was.current != 0 && !write.wanted.tasks.empty()};
+  write.imported = change.origin == record_origin::imported;
+  auto verdict = transition(before ? &was : nullptr, std::move(write), sources_in(draft));
   if (!verdict.refusal.empty())
     refuse_invalid(*request.desc, json::text_at(after, "Uuid"), {verdict.refusal});
+  if (request.declarative && before && repeats_installation(draft, *before, verdict.list))
+    keep_installed_system(draft, was, verdict.list, after, memory);
   refuse_invalid(*request.desc, json::text_at(after, "Uuid"), unbootable_assignments(draft, was, verdict.list));
   put_task_list(verdict.list, after, memory);
   note_assignment(draft, json::text_at(after, "Uuid"), was, verdict.list, by_machine, request.now);
   follow_addresses(draft, request, before, after, memory);
+  follow_installation(draft, request, change, after, memory);
   follow_assignments(draft, request, before, after, memory, chose_tasks);
   follow_pool_status(draft.base(), after, memory, booting);
 }

@@ -266,6 +266,12 @@ constexpr list_rule list_rules[] = {
 task_list_verdict apply_event(const task_list* before, machine_write write, const task_sources& sources) {
   const task_list none;
   auto& wanted = write.wanted;
+  if (write.imported) {
+    wanted.current = std::clamp<std::int64_t>(wanted.current, -1, std::ssize(wanted.tasks));
+    wanted.complete = wanted.tasks.empty() || wanted.current == std::ssize(wanted.tasks);
+    wanted.reboot_pending = false;
+    return {std::move(wanted)};
+  }
   list_change change{before ? *before : none, wanted, before == nullptr, write.force, sources,
                      wanted.current == -1};
   if (wanted.current == -1 && (!wanted.workflow.empty() || write.by_machine))
@@ -341,7 +347,9 @@ task_list_verdict apply_event(const task_list* before, const job_request& reques
     if (list.boot_env != before->boot_env || (is_task && list.context != request.context))
       return out;
     list.current = static_cast<std::int64_t>(at);
-    out.failure = is_task ? foreign_boot_env(list, at, sources) : apply_directive(list, list.tasks[at], sources);
+    out.failure = !request.obstacle.empty() ? request.obstacle
+                  : is_task                 ? foreign_boot_env(list, at, sources)
+                                            : apply_directive(list, list.tasks[at], sources);
     list.runnable = out.failure.empty();
     out.makes_job = is_task || !out.failure.empty();
     if (out.makes_job)

@@ -4,8 +4,11 @@
 #include "objects/text/go_time.hpp"
 #include "objects/text/stored_json.hpp"
 #include "objects/text/time_span.hpp"
+#include "rebar/install/installation.hpp"
+#include "rebar/install/machine_marks.hpp"
 #include "rebar/jobs/machine_state.hpp"
 #include "rebar/log_format.hpp"
+#include "rebar/machines/machine_terms.hpp"
 #include "rebar/params/param_sources.hpp"
 #include "store/derived/outline.hpp"
 #include "util/json_text.hpp"
@@ -87,6 +90,8 @@ std::optional<provisioning_finding> stall_of(const msg::object_view& view, const
   const auto machine = projection::all_fields().parse(*stored);
   const auto name = json::text_at(machine, "Name");
   const auto boot_env = json::text_at(machine, "BootEnv");
+  if (is_held(installation_of(machine))) // held_installations() reports it
+    return std::nullopt;
   if (progress.boots >= looping_boots && progress.boot_env == boot_env)
     return provisioning_finding{"installer-loop",
                                 fmt::format("the machine {} has entered the installer {} at least {} times",
@@ -150,6 +155,19 @@ std::vector<provisioning_finding> stalled_machines(const msg::object_view& view,
         out.push_back(std::move(*found));
     return out.size() < most_named;
   });
+  return out;
+}
+
+std::vector<provisioning_finding> held_installations(const msg::object_view& view) {
+  constexpr std::size_t most_named = 20;
+  std::vector<provisioning_finding> out;
+  for (const auto& key : machines_with_term(view, installation_key, "held")) {
+    if (out.size() == most_named)
+      break;
+    const auto machine = projection::all_fields().parse(*view.get("machines", key));
+    if (is_held(installation_of(machine)))
+      out.push_back({"installation-held", hold_text(machine), order_remedy(machine)});
+  }
   return out;
 }
 

@@ -1,6 +1,7 @@
 #include "rebar/machines/machine_terms.hpp"
 
 #include "objects/name_rules.hpp"
+#include "rebar/install/machine_marks.hpp"
 #include "util/json_texts.hpp"
 #include "util/work_meter.hpp"
 
@@ -35,6 +36,17 @@ void add_fingerprint_terms(std::string_view fingerprint, std::vector<std::string
   }
 }
 
+void add_inventory_terms(std::string_view meta, std::vector<std::string>& terms) {
+  for (json::member_cursor cursor(meta); const auto name = cursor.next_name();) {
+    const auto text = cursor.take_value();
+    if (*name == installation_key && text.starts_with("\"held"))
+      terms.push_back(index_term(*name, "held"));
+    else if (*name == ports_key || *name == system_uuid_key)
+      for (const auto& word : meta_list(json::unquoted(text), ' '))
+        terms.push_back(index_term(*name, word));
+  }
+}
+
 } // namespace
 
 std::vector<std::string> machine_terms(const msg::object_record& machine) {
@@ -55,6 +67,8 @@ std::vector<std::string> machine_terms(const msg::object_record& machine) {
       terms.push_back(index_term("Machine at", json::unquoted(one.value)));
     else if (one.name == "Fingerprint")
       add_fingerprint_terms(one.value, terms);
+    else if (one.name == "Meta")
+      add_inventory_terms(one.value, terms);
     return true;
   });
   terms.push_back(index_term("Pool", pool));
@@ -88,15 +102,22 @@ std::vector<std::string> one_machine_per_pool(const msg::object_view& view,
   return keys;
 }
 
+std::set<std::string> machines_with_term(const msg::object_view& view, std::string_view name,
+                                         std::string_view text) {
+  std::set<std::string> keys;
+  msg::work_meter::spend(64);
+  term_range(name, text).each_key(view, "", [&keys](std::string_view key) {
+    keys.emplace(key);
+    return true;
+  });
+  return keys;
+}
+
 std::set<std::string> machines_resembling(const msg::object_view& view, const json::value& fingerprint,
                                           const std::set<std::string>& mac_addresses) {
   std::set<std::string> keys;
   const auto add = [&](std::string_view name, std::string_view text) {
-    msg::work_meter::spend(64);
-    term_range(name, text).each_key(view, "", [&keys](std::string_view key) {
-      keys.emplace(key);
-      return true;
-    });
+    keys.merge(machines_with_term(view, name, text));
   };
   add(unindexed_term, "");
   for (const auto& address : mac_addresses)

@@ -10,9 +10,12 @@
 #include "objects/text/stored_json.hpp"
 #include "objects/validation.hpp"
 #include "rebar/grants/assignments.hpp"
+#include "rebar/install/order_rules.hpp"
+#include "rebar/install/user_values.hpp"
 #include "rebar/params/param_checks.hpp"
 #include "rebar/params/secure_values.hpp"
 #include "util/http_status.hpp"
+#include "util/json_texts.hpp"
 #include "util/work_meter.hpp"
 
 #include <algorithm>
@@ -322,6 +325,12 @@ write_plan plan_params(const msg::view_ptr& view, const write_request& request, 
   }
   check_secure_values(draft, request, t.key, &before, &map_of(t, "Params"));
   check_values(request, t, before, draft);
+  if (request.desc->name == "machines") {
+    value earlier(rapidjson::kObjectType);
+    json::set_member(earlier, "Profiles", json::make_texts(json::texts_at(t.object, "Profiles"), memory), memory);
+    json::set_member(earlier, "Params", std::move(before), memory);
+    follow_user_values(draft, request.asker, &earlier, t.object, param);
+  }
   return store_back(draft, request, t, std::move(answer));
 }
 
@@ -337,6 +346,7 @@ write_plan plan_meta(const msg::view_ptr& view, const write_request& request) {
       throw api_error(undecodable(request.method, "Meta values must be strings"));
   if (request.desc->name == "machines") {
     const auto before = projection::all_fields().parse(*view->get("machines", t.key));
+    protect_marks(&before, t.object, record_origin::written, t.object.GetAllocator());
     follow_assignments(draft, request, &before, t.object, t.object.GetAllocator());
   }
   auto answer = part_after_change(request.asker, *request.desc, t.key, json::compact(meta));

@@ -1,5 +1,6 @@
 // Looks up and expands params for templates.
 #include "objects/query/projection.hpp"
+#include "rebar/install/user_values.hpp"
 #include "rebar/params/param_values.hpp"
 #include "rebar/params/secure_values.hpp"
 #include "rebar/render/session.hpp"
@@ -14,9 +15,16 @@ void session::each_value(std::string_view name,
     sources_ = inherited_param_sources(asked_.view, "machines", machine_unchecked());
     if (auto own = asked_.view.get("machines", asked_.machine))
       sources_.insert(sources_.begin(), {{"machines", asked_.machine}, std::move(own), {}});
+    user_values_ = user_values_of(asked_.view, asked_.machine);
+  }
+  std::optional<std::vector<param_source>> by_users;
+  if (user_values_.IsObject() && is_user_only(asked_.view, name)) {
+    context_.charge(64 * sources_.size());
+    by_users =
+        user_param_sources(asked_.view, machine_unchecked(), sources_.front().object, user_values_, name);
   }
   const auto escaped = json_escaped(name);
-  for (const auto& source : sources_) {
+  for (const auto& source : by_users ? *by_users : sources_) {
     context_.charge(32 + escaped.size());
     auto found = msg::find_param(*source.object, escaped);
     if (!found)

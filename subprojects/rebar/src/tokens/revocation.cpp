@@ -1,9 +1,14 @@
 #include "rebar/tokens/revocation.hpp"
 
+#include "crypto/digest.hpp"
 #include "crypto/random.hpp"
+#include "objects/access/ownership.hpp"
+#include "objects/access/token_issuer.hpp"
 #include "objects/text/stored_json.hpp"
+#include "rebar/install/machine_marks.hpp"
 #include "rebar/log_format.hpp"
 #include "rebar/params/secure_values.hpp"
+#include "rebar/tokens/machine_tokens.hpp"
 #include "store/derived/outline.hpp"
 #include "store/salts.hpp"
 #include "util/json_texts.hpp"
@@ -23,6 +28,12 @@ void put_new_salt(transaction_draft& draft, std::string_view salts, std::string_
   constexpr std::size_t salt_size = 16;
   if (format_has_salts(draft.base()))
     draft.put(salts, object, json::quoted(net::random_text(salt_size)));
+}
+
+/// A machine that changes its own Secret gets a salt that is known in advance, so that it can save its next token first.
+/// It follows from the present salt, so no earlier one returns.
+std::string next_salt_of(const user_record& machine, std::string_view secret_json) {
+  return json::quoted(net::sha256_hex(machine.secret + '\n' + std::string(secret_json)));
 }
 
 std::string_view secret_text(std::string_view object) {
@@ -64,8 +75,14 @@ void renew_salts(transaction_draft& draft, const write_request& request, const k
   }
   if (desc.has_secret &&
       (before ? secret_text(*after) != msg::field_text(*before, "Secret")
-              : request.fresh.secret.empty() || secret_text(*after) != json::quoted(request.fresh.secret)))
-    put_new_salt(draft, msg::token_salts_prefix, object);
+              : request.fresh.secret.empty() || secret_text(*after) != json::quoted(request.fresh.secret))) {
+    const auto own =
+        is_own_object(request.asker, desc.name, key) ? read_agent(draft.base(), key) : std::nullopt;
+    if (own && tracks_installations(draft.base()))
+      draft.put(msg::token_salts_prefix, object, next_salt_of(*own, secret_text(*after)));
+    else
+      put_new_salt(draft, msg::token_salts_prefix, object);
+  }
   if (before || !desc.has_params)
     return;
   // A machine decrypts its own values, and its creator can take its token from a boot file.
@@ -76,6 +93,28 @@ void renew_salts(transaction_draft& draft, const write_request& request, const k
     throw api_error(claim_missing("the secure values of a new machine", desc.name, "getSecure", key));
   if (!is_import && (would_gain || draft.exists(msg::key_salts_prefix, object)))
     put_new_salt(draft, msg::key_salts_prefix, object);
+}
+
+std::string next_machine_token(const msg::object_view& view, const identity& asker, std::string_view machine,
+                               std::string_view secret, msg::log_time now) {
+  constexpr std::size_t shortest_secret = 16;
+  const auto refuse = [machine](const char* type, std::string text, unsigned status) {
+    throw api_error({"machines", std::string(machine), type, {std::move(text)}, status});
+  };
+  auto holder = is_own_object(&asker, "machines", machine) && can_act_as_machine(view, asker, machine)
+                    ? read_agent(view, machine)
+                    : std::nullopt;
+  if (!holder)
+    refuse("AUTH", "Only the machine's own unrestricted token can obtain its next one",
+           http_status::forbidden);
+  if (secret.size() < shortest_secret)
+    refuse("ValidationError", "Secret must have at least 16 characters", http_status::unprocessable_content);
+  if (!tracks_installations(view))
+    refuse("Conflict", "The cluster's upgrade is not finished: run `holdfast ha upgrade --finish`",
+           http_status::conflict);
+  holder->secret = std::string(secret) + '\n' + next_salt_of(*holder, json::quoted(secret));
+  return sign_token(view, asker, *holder,
+                    {now, long_token_lifetime.count(), {}, default_machine_grants(asker)});
 }
 
 void detach_earlier_jobs(transaction_draft& draft, const write_request& request, std::string_view machine) {

@@ -50,12 +50,14 @@ struct machine_write {
   bool force = false;
   bool by_machine = false;
   bool during_job = false;
+  bool imported = false; ///< an exported machine, which keeps its place in its list
 };
 
 /// An agent asks for its next job. The machine is runnable.
 struct job_request {
   std::string context;
   bool current_done = false; ///< the task at `current` has finished
+  std::string obstacle{};    ///< why no entry may run; empty: none
 };
 
 struct job_end {

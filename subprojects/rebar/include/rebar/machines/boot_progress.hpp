@@ -36,5 +36,6 @@ plan_boot_count(const msg::view_ptr& view, std::string_view machine, std::string
 /// At most a screenful.
 [[nodiscard]] std::vector<provisioning_finding> stalled_machines(const msg::object_view& view,
                                                                  msg::log_time now);
+[[nodiscard]] std::vector<provisioning_finding> held_installations(const msg::object_view& view);
 
 } // namespace holdfast::api

@@ -105,6 +105,7 @@ private:
   json::small_memory json_memory_;
   std::map<std::pair<std::string, std::string>, json::document> loaded_;
   std::vector<param_source> sources_; ///< the machine first; empty until a param is read
+  json::document user_values_;        ///< read with `sources_`
   std::map<std::pair<std::string, bool>, param_value> params_;
   std::vector<gt::template_ptr> parsed_; ///< their definitions are visible to later templates
   gt::context context_;                  ///< last, because its values refer to the members above
