@@ -217,13 +217,17 @@ def test_authors_gain_no_secrets_through_logs(api, cli):
     set_secret(api, cli, "profiles/ours", "word", "known")
     lodger = api.user("lodger", ("*", "*", "*"))
     api.make("tenants", "lodgers", Users=["lodger"], Members={"profiles": ["ours", "around-theirs"]})
-    for user, wanted in ((lodger, "profiles/around-theirs,profiles/theirs"),
-                         (api.user("author", ("machines,tasks", "*", "*"), ("profiles", "getSecure", "ours")),
-                          "profiles/around-theirs,profiles/theirs"),
+    for user, wanted in ((lodger, "profiles/theirs"),
+                         (api.user("author", ("machines,tasks", "*", "*"), ("profiles", "getSecure", "ours")), None),
                          (api.user("no-author", ("machines", "*", "*")), None)):
         machine = Machine(api)
         _, headers, _ = user.client.request("PATCH", "/api/v3/" + machine.path, patch_of({"Profiles": ["ours", "theirs", "around-theirs"]}))
         same((machine.unapproved(), "profiles/theirs" in headers.get("warning", "")), (wanted, wanted is not None))
+        for profile in ("theirs", "around-theirs"):
+            machine = Machine(api, Tasks=[make_task(api, '{{.Param "word"}}')])
+            user.change(machine.path, Profiles=[profile])
+            machine.start()
+            machine.agent.refused(403, "getSecure", "GET", machine.job + "/actions")
     for path in ("profiles/ours", "stages/ours"):
         lodger.refused(403, "outside the tenant", "PATCH", path, patch_of({"Profiles": ["around-theirs"]}))
     lodger.change("stages/ours", Profiles=["ours"])
@@ -238,7 +242,7 @@ def test_users_grant_only_what_they_have(api, cli):
     elevated, reading = make_task(api, "x", ExtraClaims=CREATE_PROFILES), make_task(api, '{{.Param "word"}}')
     for user, wanted in ((api.user("assigner", ("machines", "get,update", "*")), [elevated]),
                          (api.user("creator", ("machines", "get,update", "*"), ("profiles", "create", "*")), []),
-                         (api.user("impersonator", *AS_MACHINE), [elevated, reading])):
+                         (api.user("impersonator", *AS_MACHINE), [elevated])):
         machine = Machine(api)
         user.change(machine.path, Tasks=[elevated, reading])
         same(machine.unapproved(), ",".join(sorted("tasks/" + name for name in wanted)) or None)

@@ -82,6 +82,47 @@ def test_only_tasks_that_lack_something_are_listed(site):
     site.run("profiles", "remove", "global", "param", "word")
 
 
+def test_only_an_explicit_approval_approves(site):
+    agent, task, key = site.agent(), site.task(READ, EVERYTHING), "unapproved-assignments"
+    agent.change(Tasks=[task] * 9, Profiles=[site.vault("hush")])
+    for method, path, body in (("PATCH", agent.path, patch(Meta={"rack": "r1"})),
+                               ("PUT", agent.path, None), ("PATCH", "meta/" + agent.path, [{"op": "replace", "path": "", "value": {}}]),
+                               ("PATCH", agent.path, [{"op": "remove", "path": "/Meta/" + key}, *patch(Description="x")]),
+                               ("PATCH", agent.path + "?declarative=true", [{"op": "remove", "path": "/Meta/" + key}])):
+        site.call(method, path, body or site.call("GET", agent.path) | {"Meta": {}})
+        equal((next_job_gets(agent), key in agent.show("Meta")), ((False, 403), True))
+    site.call("PATCH", agent.path, [{"op": "remove", "path": "/Meta/" + key}])
+    equal(next_job_gets(agent), (True, "hush"))
+
+
+def test_more_permissions_never_allow_less(site):
+    web, other = site.vault("hush"), site.vault("other")
+    as_machine = ["machines,jobs * *", "events post *", "info get *", f"profiles get,update,getSecure,updateSecure {web}",
+                  "bootenvs,contexts,params,profiles,stages,tasks,templates,workflows,files,isos list,get *"]
+    site.set_secret("profiles/global", "global")
+    for further in ([], as_machine, [*as_machine, "tasks,templates * *"]):
+        user, agent = site.user("machines get,list,update *", "profiles getSecure " + web, *further), site.agent()
+        user.call("PATCH", agent.path, patch(Tasks=[site.task("echo hi")]))
+        equal("unapproved-assignments" in agent.show("Meta"), False)
+        user.call("POST", agent.path + "/approve")
+        user.call("PATCH", agent.path, patch(Tasks=[site.task(READ)] * 2, Profiles=[web]))
+        equal(next_job_gets(agent), (False, "hush"))
+        user.call("PATCH", agent.path, patch(Profiles=[other]))
+        equal(next_job_gets(agent), (False, 403))
+        contains(user.request("POST", f"/api/v3/{agent.path}/approve")[2].decode(), "needs the permission profiles getSecure " + other)
+    site.run("profiles", "remove", "global", "param", "word")
+
+
+def test_an_unlisted_task_of_a_machine_is_not_approved(site):
+    task, agent = site.task("echo hi"), site.agent()
+    agent.change(Tasks=[task, task])
+    equal("unapproved-assignments" in agent.show("Meta"), False)
+    next_job_gets(agent)
+    site.call("PUT", "tasks/" + task, site.call("GET", "tasks/" + task) | {"ExtraClaims": claims(EVERYTHING)})
+    site.change(agent.path, CurrentTask=-1)
+    equal(next_job_gets(agent)[0], False)
+
+
 def test_edits_of_an_approved_task(site):
     for name, contents in (("inner", "x"), ("outer", '{{template "inner" .}}')):
         site.call("POST", "templates", {"ID": name, "Contents": contents})

@@ -2,37 +2,25 @@
 
 #include "objects/query/projection.hpp"
 #include "objects/text/stored_json.hpp"
+#include "rebar/log_format.hpp"
 #include "rebar/tokens/machine_tokens.hpp"
 #include "util/json_members.hpp"
 #include "util/json_texts.hpp"
 #include "util/work_meter.hpp"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <algorithm>
+#include <cassert>
 
 namespace holdfast::api {
 namespace {
-
-bool would_gain_secrets(const msg::object_view& view, const identity& asker, std::string_view machine) {
-  const auto gains = [&](const identity& who) {
-    return (is_machine(who) || can_act_as_machine(view, who, machine)) &&
-           !holds_claims(view, who, {make_claim("profiles", "get,update,getSecure,updateSecure", "*")});
-  };
-  // The user may have a less restricted token than that of this request.
-  const auto user = read_user(view, asker.name());
-  return gains(asker) || (user && gains(user_identity(view, *user, {})));
-}
 
 bool supplies_params(const msg::object_view& view, std::string_view stage) {
   const auto doc = json::parse_stored(view.get("stages", stage));
   const auto* params = doc ? json::object_at(*doc, "Params") : nullptr;
   return !params || params->MemberCount() != 0 || !json::array_at(*doc, "Profiles").empty();
-}
-
-bool writes_templates(const identity& who) {
-  for (const auto* scope : {"tasks", "templates"})
-    if (who.may_in_part(scope, "create", "") || who.may_in_part(scope, "update", ""))
-      return true;
-  return false;
 }
 
 /// Tasks form a cluster by creating and assigning a profile, in which later tasks share secure values.
@@ -89,7 +77,9 @@ claim decryption_claim(const object_name& source) {
 approver::approver(const msg::object_view& view, const identity* asker, const json::value& machine)
     : view_(view), machine_(machine), name_(asker != nullptr ? asker->name() : "system"),
       asker_(asker != nullptr && !asker->superuser() ? asker : nullptr),
-      reads_jobs_(asker_ != nullptr && would_gain_secrets(view, *asker_, json::text_at(machine, "Uuid"))) {}
+      is_machine_(
+          asker_ != nullptr && is_machine(*asker_) &&
+          !holds_claims(view, *asker_, {make_claim("profiles", "get,update,getSecure,updateSecure", "*")})) {}
 
 const std::vector<param_source>& approver::all_sources() {
   if (sources_)
@@ -106,14 +96,27 @@ bool approver::can_approve(std::string_view entry) const {
   if (asker_ == nullptr || (kind == "stages" && !supplies_params(view_, name)))
     return true;
   if (kind == "tasks")
-    return !reads_jobs_ && holds_claims(view_, *asker_, task_claims(view_, name));
-  if (reads_jobs_)
+    return !is_machine_ && holds_claims(view_, *asker_, task_claims(view_, name));
+  if (is_machine_)
     return kind == "profiles" && can_share_profile(view_, *asker_, name);
-  const auto unreadable = [this](const param_source& one) {
-    return has_secure_value(one) && !may_decrypt(*asker_, one.name);
-  };
-  return !asker_->hidden(kind, name) &&
-         !(writes_templates(*asker_) && std::ranges::any_of(sources_through(view_, kind, name), unreadable));
+  return !asker_->hidden(kind, name);
+}
+
+std::string approver::missing_permission(std::string_view entry) {
+  assert(asker_ != nullptr);
+  if (is_machine_)
+    return "a user's permissions";
+  const auto [kind, name] = split_assignment(entry);
+  if (kind == "tasks")
+    for (const auto& one : task_claims(view_, name))
+      if (!holds_claims(view_, *asker_, {one}))
+        return fmt::format("the permission {} {} {}, without a tenant", fmt::join(one.scopes, ","),
+                           fmt::join(one.actions, ","), fmt::join(one.specifics, ","));
+  for (const auto& source : kind == "tasks" ? all_sources() : sources_through(view_, kind, name))
+    if (has_secure_value(source) && !asker_->hidden(source.name.prefix, source.name.key) &&
+        !may_decrypt(*asker_, source.name))
+      return fmt::format("the permission {} getSecure {}", source.name.prefix, source.name.key);
+  return "access to a profile or stage outside this client's tenant";
 }
 
 std::vector<claim> approver::held_claims() {
@@ -176,7 +179,8 @@ bool approver::needs_attention(std::string_view entry, const assignment_grant& g
   if (suffices(entry, given))
     return false;
   const auto [kind, name] = split_assignment(entry);
-  return kind != "tasks" || !given.approved || given.limit != grant_limit::none ||
+  // An earlier release takes a task without a grant for approved unless it is listed.
+  return kind != "tasks" || (!given.approved && !has_log_format(view_, unlisted_grants_format)) ||
          !contains_all(granted_task_claims(view_, machine_, name, given), task_claims(view_, name)) ||
          lacks_named_secret(name, given);
 }

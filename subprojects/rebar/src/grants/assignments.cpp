@@ -4,6 +4,7 @@
 #include "objects/object_defaults.hpp"
 #include "rebar/grants/approver.hpp"
 #include "rebar/grants/content_grants.hpp"
+#include "rebar/install/user_values.hpp"
 #include "rebar/jobs/job_machine.hpp"
 #include "rebar/jobs/machine_state.hpp"
 #include "rebar/tokens/machine_tokens.hpp"
@@ -107,10 +108,20 @@ grant_record grants_of_new_machine(const transaction_draft& draft, const write_r
   return record;
 }
 
+/// Replacing the Meta or the whole machine also drops the list, but says nothing about it.
+bool changes_only_unapproved_list(const write_request& request) {
+  const auto steps = json::parse(request.method == "PATCH" && !request.declarative ? request.body : "");
+  return steps && steps->IsArray() && std::all_of(steps->Begin(), steps->End(), [](const json::value& step) {
+           const auto path = json::text_at(step, "path");
+           return json::text_at(step, "op") == "test" || path == fmt::format("/{}", unapproved_key) ||
+                  path == fmt::format("/Meta/{}", unapproved_key);
+         });
+}
+
 /// What one write does to the assignments of an existing machine.
 class assignment_change {
 public:
-  assignment_change(const transaction_draft& draft, const identity* asker, const json::value& before,
+  assignment_change(const transaction_draft& draft, const write_request& request, const json::value& before,
                     const json::value& after, bool chose_tasks)
       : view_(draft.base()),
         added_(added_entries(json::array_at(before, "Tasks"), json::array_at(after, "Tasks"))),
@@ -120,6 +131,9 @@ public:
                   (json::text_at(after, "Workflow").empty() && !same_field(before, after, "Stage"))) {
     for (const auto& entry : unapproved_of(after))
       to_approve_.erase(entry);
+    if (!to_approve_.empty() && !changes_only_unapproved_list(request))
+      to_approve_.clear();
+    const auto* asker = request.asker;
     const bool by_machine = is_own_object(asker, "machines", json::text_at(after, "Uuid"));
     // Another bootenv may publish the machine's token.
     const auto is_boot_env = [](const auto& one) { return one.first.starts_with("bootenv:"); };
@@ -189,6 +203,15 @@ void number_profiles(grant_record& record, const grant_record& before) {
   }
 }
 
+[[noreturn]] void refuse_approval(const std::string& machine, std::string_view what,
+                                  std::string_view needed) {
+  throw api_error({"machines",
+                   machine,
+                   "AUTH",
+                   {fmt::format("Approving {} needs {}; ask a superuser. Nothing was changed", what, needed)},
+                   http_status::forbidden});
+}
+
 } // namespace
 
 void follow_assignments(transaction_draft& draft, const write_request& request, const json::value* before,
@@ -203,7 +226,7 @@ void follow_assignments(transaction_draft& draft, const write_request& request, 
   const auto old = before ? machine_grants(view, *before) : grant_record();
   auto record = before ? grant_record() : grants_of_new_machine(draft, request, after, client);
   if (before) {
-    const assignment_change change(draft, request.asker, *before, after, chose_tasks);
+    const assignment_change change(draft, request, *before, after, chose_tasks);
     for (const auto& entry : assignments_of(after))
       record.assignments[entry] = change.grant_after(entry, old, client);
     if (change.withdraws_job()) {
@@ -250,16 +273,20 @@ write_plan plan_approval(const msg::view_ptr& view, const write_request& request
   auto record = machine_grants(*view, *machine);
   for (auto& [entry, grant] : record.assignments) {
     auto own = client.grant(entry);
-    const bool needs_approval = !client.suffices(entry, grant);
-    if (needs_approval && !client.suffices(entry, own))
-      throw api_error({"machines",
-                       key,
-                       "AUTH",
-                       {entry + " gives extra claims or secure values that this client cannot approve; ask a "
-                                "superuser. Nothing was changed"},
-                       http_status::forbidden});
-    if (needs_approval || (own.approved && contains_all(own.approved->claims, grant.approved->claims)))
+    const bool is_listed = client.needs_attention(entry, grant);
+    if (is_listed && client.needs_attention(entry, own))
+      refuse_approval(key, entry, client.missing_permission(entry));
+    if (own.approved && (is_listed || !grant.approved || grant.limit == grant_limit::repeated ||
+                         (client.suffices(entry, own) && !client.suffices(entry, grant)) ||
+                         contains_all(own.approved->claims, grant.approved->claims)))
       grant = std::move(own);
+  }
+  if (draft.exists(user_values_prefix, key)) {
+    if (is_machine(*request.asker))
+      refuse_approval(key, "the params and profiles that a machine has written", "a user's permissions");
+    for (const auto* action : {"update:/Params", "update:/Profiles"})
+      request.check(action, key);
+    draft.remove(user_values_prefix, key);
   }
   store_grants(draft, record, client, *machine, machine->GetAllocator());
   machine.put_plain(draft);
@@ -274,6 +301,7 @@ std::string shown_grants(grant_record record) {
   grant_record shown;
   shown.assignments = std::move(record.assignments);
   shown.unapproved = std::move(record.unapproved);
+  std::erase_if(shown.assignments, [](const auto& one) { return !one.second.approved; });
   return to_json(shown);
 }
 

@@ -116,6 +116,8 @@ grant_record read_grants(const msg::object_view& view, std::string_view key) {
   }
   for (const auto& entry : json::array_at(*doc, "Unapproved"))
     out.assignments.try_emplace(*out.unapproved.emplace(json::text(entry)).first);
+  for (const auto& entry : json::array_at(*doc, "Unlisted"))
+    out.assignments.insert_or_assign(std::string(json::text(entry)), assignment_grant());
   if (const auto* profiles = json::object_at(*doc, "Profiles"))
     for (const auto& [name, serial] : profiles->GetObject())
       out.profile_serials.emplace(json::text(name), serial.GetUint64());
@@ -140,20 +142,26 @@ grant_record machine_grants(const msg::object_view& view, const json::value& mac
 
 std::string to_json(const grant_record& record) {
   std::map<std::tuple<const approval*, grant_limit, std::string_view>, std::vector<std::string>> groups;
-  std::vector<std::string> unapproved;
+  std::vector<std::string> unapproved(record.unapproved.begin(), record.unapproved.end());
+  std::vector<std::string> unlisted;
   for (const auto& [entry, grant] : record.assignments) {
     if (grant.approved)
       groups[{grant.approved.get(), grant.limit, grant.edit}].push_back(entry);
-    if (!grant.approved || record.unapproved.contains(entry))
-      unapproved.push_back(entry);
+    else if (!record.unapproved.contains(entry))
+      unlisted.push_back(entry);
   }
   std::vector<std::string> grants;
   grants.reserve(groups.size());
   for (const auto& group : groups)
     grants.push_back(grant_json(record.grant_of(group.second.front()), group.second));
+  // A member of a pair may still run an earlier release, which must read these as grants of nothing.
+  if (!unlisted.empty())
+    grants.push_back(grant_json({std::make_shared<const approval>(), grant_limit::repeated}, unlisted));
   std::ranges::sort(grants);
   msg::json_object out;
   out.raw("Grants", msg::json_list(grants)).raw("Unapproved", quoted_list(std::move(unapproved)));
+  if (!unlisted.empty())
+    out.raw("Unlisted", quoted_list(std::move(unlisted)));
   if (record.serial != 0) {
     msg::json_object serials;
     for (const auto& [profile, serial] : record.profile_serials)

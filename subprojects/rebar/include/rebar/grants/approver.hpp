@@ -31,6 +31,8 @@ public:
   /// Whether the task, or a template that it lists, names a secure param that the machine inherits and the grant lacks.
   /// Only rendering finds a name that is computed or in an included template.
   [[nodiscard]] bool lacks_named_secret(std::string_view task, const assignment_grant& given);
+  /// What the client lacks to approve the assignment, for an error.
+  [[nodiscard]] std::string missing_permission(std::string_view entry);
 
 private:
   [[nodiscard]] bool can_approve(std::string_view entry) const;
@@ -43,7 +45,8 @@ private:
   const json::value& machine_;
   std::string name_;
   const identity* asker_; ///< null: has all permissions
-  bool reads_jobs_; ///< can read the machine's rendered tasks, but not everything that these may contain
+  bool
+      is_machine_; ///< and has no claims that make up for that; a user's grant holds only what the user may read anyway
   std::shared_ptr<const approval> approval_;
   std::optional<std::vector<param_source>> sources_;
 };

@@ -7,7 +7,8 @@
 //   _grants   defaults        the same for what new machines get by the preferences, which "Defaults" names
 //   _grants   tasks/NAME      a random text, renewed when a client that lacks the task's claims changes its scripts
 //
-// Earlier releases ignore these rows. An assignment that a record does not mention was made by one of them.
+// Earlier releases ignore these rows. An assignment that a record does not mention was made by one of them. From log
+// format 6 on, "Unlisted" has the tasks that have no grant and need none.
 #pragma once
 
 #include "objects/access/claims.hpp"
@@ -20,8 +21,10 @@
 namespace holdfast::api {
 
 inline constexpr std::string_view grants_prefix = "_grants";
-/// The Meta key that shows which assignments lack a full grant. Removing it approves them.
+/// The Meta key that shows which assignments lack a full grant. A patch that does nothing but remove it approves them.
 inline constexpr std::string_view unapproved_key = "unapproved-assignments";
+
+inline constexpr std::uint64_t unlisted_grants_format = 6;
 
 using assignment_set = std::set<std::string, std::less<>>;
 
