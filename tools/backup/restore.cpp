@@ -146,6 +146,11 @@ replay::snapshot_ptr lone_state(const replayed_log& log, const recovered_secrets
   expect_backups_again(store, *log.state);
   forget_key_clients(store);
   forget_unpacked_isos(store);
+  for (auto& hold : held_installations(*log.state)) {
+    hold.principal = "restore";
+    hold.time = store.state().time;
+    store.apply(store.applied_index() + 1, std::move(hold));
+  }
   msg::transaction recover;
   recover.principal = "restore";
   recover.time = store.state().time;
@@ -375,8 +380,9 @@ void restore_node(const restore_wish& wish, std::ostream& out) {
     point.warnings.push_back(
         std::string("the API CA is not restored") + (wish.recovery_key.empty() ? " without a recovery key" : "") +
         ", so clients need a new file: run `holdfast system certs export` after `holdfast ha init`");
-  if (auto warning = pending_installations_warning(*log.state); !warning.empty())
-    point.warnings.push_back(std::move(warning));
+  for (const auto& warning : {pending_installations_warning(*log.state), network_boots_warning(*log.state)})
+    if (!warning.empty())
+      point.warnings.push_back(warning);
   require_complete(wish, lost);
 
   std::optional<new_base_root> root;
