@@ -1,7 +1,9 @@
 #include "tools/agent/agent_loop.hpp"
 
 #include "tools/agent/host.hpp"
+#include "tools/agent/inventory.hpp"
 #include "tools/agent/job_runner.hpp"
+#include "tools/agent/token_rotation.hpp"
 #include "util/comment_lines.hpp"
 #include "util/http_status.hpp"
 #include "util/unique_fd.hpp"
@@ -20,7 +22,8 @@ machine_facts facts_of(const json::value& machine, const std::string& context) {
               boot_env + ' ' + (meta != nullptr ? json::string_at(*meta, "holdfast/reinstall") : ""),
           .in_context = json::text_at(machine, "Context") == context,
           .runnable = json::flag_at(machine, "Runnable") && json::flag_at(machine, "Available"),
-          .complete = json::flag_at(machine, "WorkflowComplete")};
+          .complete = json::flag_at(machine, "WorkflowComplete"),
+          .held = meta != nullptr && json::text_at(*meta, "holdfast/installation").starts_with("held")};
 }
 
 class agent_loop {
@@ -31,7 +34,12 @@ public:
 
   int run() {
     lock_directory();
+    if (!options_.token_file.empty())
+      resume_token_rotation(client_, options_);
     read_machine(false);
+    // Before anything else, because a clone would take the original's running job for an interrupted one.
+    if (options_.reports_inventory && options_.context.empty())
+      report_inventory(client_, options_.machine);
     check_boot_env(client_, options_.boot_env);
     load_state();
     if (const auto job = current_job(); json::text_at(job, "State") == "running")
@@ -128,6 +136,8 @@ private:
       return announce();
     if (next == step::run_job)
       return run_next_job();
+    if (next == step::hold)
+      return hold();
     const bool elsewhere = options_.context.empty() && facts.boot_env != state_.boot_env;
     if (next == step::leave_boot_env) {
       leave_boot_env(facts);
@@ -143,6 +153,15 @@ private:
              " again. Make it boot from the network; until then it runs no task");
       state_.announced = false;
     }
+    return false;
+  }
+
+  /// An installer ends, so that the machine boots its disk. Any other system keeps running.
+  bool hold() {
+    if (std::exchange(explained_, "held") != "held")
+      report("the machine's installation is held, so no task runs. See holdfast doctor");
+    if (options_.oneshot || (options_.context.empty() && is_installer(state_.boot_env)))
+      end(options_.oneshot ? 1 : 0);
     return false;
   }
 
@@ -247,6 +266,7 @@ private:
       // An operator may have put another token there for the next start.
       if (read_token(options_.token_file) != client_.options().token)
         return;
+      rotate_token_if_due(client_, options_);
       auto token = json::string_at(document_of(request_token(client_, options_.machine)), "Token");
       replace_text(options_.token_file, token + '\n', 0600);
       client_.use_token(std::move(token));

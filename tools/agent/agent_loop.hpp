@@ -18,6 +18,8 @@ struct agent_options {
   bool rewind = false;
   bool oneshot = false;
   bool skip_power = false;
+  bool reports_inventory = false;
+  bool revokes_at_start = false; ///< for `install`
 };
 
 /// Returns the exit status. Throws std::runtime_error.

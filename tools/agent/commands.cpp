@@ -1,6 +1,7 @@
 #include "tools/agent/commands.hpp"
 
 #include "tools/agent/host.hpp"
+#include "tools/agent/inventory.hpp"
 #include "tools/agent/setup.hpp"
 
 #include <CLI/CLI.hpp>
@@ -13,6 +14,7 @@ struct invocation {
   agent_options options{};
   std::string root = "/";
   std::string address{};
+  erase_request erasure{};
 
   [[nodiscard]] api_client client(bool needs_machine = true) const {
     const auto& uuid = options.machine;
@@ -46,6 +48,24 @@ struct invocation {
   }
 };
 
+void add_disk_commands(CLI::App& app, const std::shared_ptr<invocation>& call) {
+  app.add_subcommand("disks", "list this host's disks, and whether they hold data")->callback([call] {
+    for (const auto& one : local_disks())
+      call->host.print_line(one.name + ' ' + one.device + ' ' + std::to_string(one.bytes >> 20U) +
+                            (one.removable ? " removable" : " fixed") +
+                            (one.has_data ? " data " : " empty ") + one.model);
+  });
+
+  auto* use = app.add_subcommand("use-order", "use up the order to erase a disk; prints its ID, or fails");
+  use->add_option("disk", call->erasure.disk, "the disk that the installer is about to erase")->required();
+  use->add_option("--label", call->erasure.label, "the ID of the disk's partition table");
+  use->add_flag("--unfinished", call->erasure.unfinished, "nobody has used the system on the disk");
+  use->callback([call] {
+    auto cluster = call->client(); // an unknown outcome could waste the order, so it waits for the cluster
+    call->host.print_line(use_order(cluster, call->options.machine, call->erasure));
+  });
+}
+
 } // namespace
 
 void add_commands(CLI::App& app, program host) {
@@ -63,6 +83,9 @@ void add_commands(CLI::App& app, program host) {
   app.add_flag("--rewind", options.rewind, "begin with the first task of this bootenv");
   app.add_flag("--oneshot", options.oneshot, "exit when no task can run; with 1 after a failed one");
   app.add_flag("--skip-power", options.skip_power, "exit instead of rebooting or powering off");
+  app.add_flag("--inventory", options.reports_inventory,
+               "report this host's hardware, and exit if the machine is another server")
+      ->envname("RS_INVENTORY");
   app.callback([call, &app] {
     if (app.get_subcommands().empty())
       call->run();
@@ -71,6 +94,8 @@ void add_commands(CLI::App& app, program host) {
   auto* install = app.add_subcommand("install", "install and start the agent as a systemd unit");
   install->add_option("--root", call->root, "install into the system that is mounted here")
       ->check(CLI::ExistingDirectory);
+  install->add_flag("--revoke-at-start", options.revokes_at_start,
+                    "end all earlier tokens of the machine when the installed agent first starts");
   install->callback([call] {
     if (call->options.rewind || call->options.oneshot)
       throw std::runtime_error(
@@ -90,6 +115,7 @@ void add_commands(CLI::App& app, program host) {
     auto cluster = call->impatient_client();
     revoke_tokens(cluster, call->options.machine);
   });
+  add_disk_commands(app, call);
 }
 
 } // namespace holdfast::agent

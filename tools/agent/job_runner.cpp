@@ -95,9 +95,13 @@ private:
     const int status = log_.run(std::move(command), directory_, environment());
     log_.note(name + (status < 0 ? " was killed by signal " : " exited with status ") +
               std::to_string(std::abs(status)));
-    return status < 0
-               ? outcome{true}
-               : outcome_of_exit(status, original_codes_ && !fs::exists(directory_ / ".sane-exit-codes"));
+    const bool is_meant = fs::exists(directory_ / ".sane-exit-codes");
+    const auto result = status < 0 ? outcome{true} : outcome_of_exit(status, original_codes_ && !is_meant);
+    if (result.request == "poweroff" && !is_meant)
+      log_.note(
+          "This status asks for a power-off. If a command such as mount has failed with it, end the script "
+          "with status 1 instead");
+    return result;
   }
 
   [[nodiscard]] variables environment() const {

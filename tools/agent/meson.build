@@ -1,7 +1,7 @@
 # The agent that runs a machine's jobs. The CLI links it, and the daemon contains it as one static file.
 embed = [python, files('embed.py'), '@OUTPUT@']
-agent_sources = [files('agent_loop.cpp', 'api_client.cpp', 'commands.cpp', 'connection.cpp', 'host.cpp', 'job_log.cpp',
-    'job_runner.cpp', 'rules.cpp', 'server_trust.cpp', 'setup.cpp'),
+agent_sources = [files('agent_loop.cpp', 'api_client.cpp', 'commands.cpp', 'connection.cpp', 'host.cpp', 'inventory.cpp',
+    'job_log.cpp', 'job_runner.cpp', 'rules.cpp', 'server_trust.cpp', 'setup.cpp', 'token_rotation.cpp'),
   custom_target('agent_files', output: 'embedded_files.cpp', input: ['helper.sh', 'holdfast-agent.service'],
     command: [embed, 'tools/agent/embedded_files.hpp', 'helper_script', '@INPUT0@', 'service_unit', '@INPUT1@'])]
 agent_headers = [boost_dep, rapidjson_dep, util_dep.partial_dependency(includes: true)]

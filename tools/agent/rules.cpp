@@ -46,6 +46,8 @@ bool is_installer(std::string_view boot_env) {
 }
 
 step next_step(const machine_facts& machine, const saved_state& state, bool has_context) {
+  if (machine.held)
+    return step::hold;
   // A second reboot would end in this system again, for example because the firmware prefers the disk.
   if (!has_context && machine.boot_env != state.boot_env)
     return machine.assignment == state.rebooted_for ? step::wait : step::leave_boot_env;

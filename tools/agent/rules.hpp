@@ -41,9 +41,10 @@ struct machine_facts {
   bool in_context = true;   ///< its Context is the agent's
   bool runnable = false;
   bool complete = false;
+  bool held = false; ///< its installation is, so the cluster neither boots the installer nor gives out jobs
 };
 
-enum class step : std::uint8_t { wait, announce, run_job, leave_boot_env, finish };
+enum class step : std::uint8_t { wait, announce, run_job, leave_boot_env, finish, hold };
 
 /// An agent in a context runs on another host, so the machine's bootenv means nothing to it.
 [[nodiscard]] step next_step(const machine_facts& machine, const saved_state& state, bool has_context);

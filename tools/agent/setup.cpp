@@ -2,7 +2,10 @@
 
 #include "tools/agent/embedded_files.hpp"
 #include "tools/agent/host.hpp"
+#include "tools/agent/inventory.hpp"
 #include "tools/agent/rules.hpp"
+#include "tools/agent/token_rotation.hpp"
+#include "util/http_status.hpp"
 #include "util/shell_word.hpp"
 
 #include <sys/utsname.h>
@@ -57,8 +60,9 @@ void install_service(api_client& client, const agent_options& options, const std
   // Only a system on a disk keeps a unit.
   const auto boot_env =
       options.boot_env.empty() || is_installer(options.boot_env) ? "local" : options.boot_env;
-  // After a restore, the record of a machine in production may still name its installer.
-  if (current != boot_env && options.boot_env.empty() && options.context.empty())
+  const auto* meta = json::object_at(machine, "Meta");
+  const bool is_held = meta != nullptr && json::text_at(*meta, "holdfast/installation").starts_with("held");
+  if (current != boot_env && !is_held && options.boot_env.empty() && options.context.empty())
     throw std::runtime_error(
         "the machine's bootenv is " + current + ", and the agent would reboot it into that. To " +
         "keep this system, run: holdfast machines update " + util::shell_word(options.machine) +
@@ -73,9 +77,10 @@ void install_service(api_client& client, const agent_options& options, const std
     endpoints.append(endpoints.empty() ? "" : " ").append(url);
   const auto settings = setting("RS_ENDPOINTS", endpoints) + setting("RS_UUID", options.machine) +
                         setting("RS_BOOTENV", boot_env) + setting("RS_CONTEXT", options.context) +
-                        setting("RS_CA", "/etc/holdfast-agent/ca.crt");
+                        setting("RS_CA", "/etc/holdfast-agent/ca.crt") + setting("RS_INVENTORY", "true");
   replace_text(root / "etc/holdfast-agent/ca.crt", read_text(server.trust.ca_file), 0644);
   replace_text(root / "etc/holdfast-agent/token", token + '\n', 0600);
+  schedule_token_rotation(root / "etc/holdfast-agent/token", options.revokes_at_start);
   replace_text(root / "etc/holdfast-agent/settings", settings, 0644);
   std::string unit(service_unit());
   constexpr std::string_view placeholder = "@PROGRAM@";
@@ -103,12 +108,29 @@ std::string register_machine(api_client& client, std::string address) {
       name.find_first_not_of("0123456789abcdef") != std::string::npos)
     throw std::runtime_error(address + " is not a hardware address such as 52:54:00:12:34:56");
   name.insert(0, "m-");
+  auto ports = physical_ports(address);
+  if (std::erase(ports, address) == 0) { // the caller registers another host
+    ports = {address};
+  } else {
+    ports.insert(ports.begin(), address);
+    if (const auto known = client.send({"POST", "inventory", "{" + inventory_fields(ports) + "}"});
+        known.ok()) {
+      const auto machine = document_of(known);
+      report("this server is known as " + json::string_at(machine, "Name"));
+      return json::string_at(machine, "Uuid");
+    }
+  }
   utsname system{};
   ::uname(&system);
   const auto* architecture = std::string_view(system.machine) == "aarch64" ? "arm64" : "amd64";
-  auto reply = client.send({"POST", "machines",
-                            R"({"Name":")" + name + R"(","HardwareAddrs":[")" + address + R"("],"Arch":")" +
-                                architecture + R"("})"});
+  const auto create = [&](const std::vector<std::string>& addresses) {
+    return client.send({"POST", "machines",
+                        R"({"Name":")" + name + R"(","HardwareAddrs":)" + json_texts(addresses) +
+                            R"(,"Arch":")" + architecture + R"("})"});
+  };
+  auto reply = create(ports);
+  if (reply.status == http_status::forbidden && ports.size() > 1) // a card has come from another machine
+    reply = create({address});
   if (!reply.ok()) // an earlier call may have created it
     if (const auto found = client.send({"GET", "machines/Name:" + name});
         found.ok() && found.body.find('"' + address + '"') != std::string::npos)

@@ -10,7 +10,8 @@ namespace holdfast::agent {
 void install_service(api_client& client, const agent_options& options, const std::string& root,
                      bool standalone);
 
-/// Creates a machine with this hardware address, using a discovery token. Returns its UUID.
+/// Finds the machine of the server that has booted from this port, or creates one with all its ports. Needs a discovery
+/// token. Returns the UUID.
 [[nodiscard]] std::string register_machine(api_client& client, std::string address);
 
 /// Gives the machine a new Secret, which also ends the client's token.
