@@ -34,8 +34,12 @@ std::vector<summary_column> columns_for(const column_list& chosen, std::span<con
   std::vector<summary_column> out;
   for (const auto& column : chosen) {
     const auto head = column.substr(0, column.find(':'));
-    out.push_back(
-        {column_label(head), head.substr(head.find('=') + 1), split_words(column.substr(head.size()), ":,")});
+    const auto path = head.substr(head.find('=') + 1);
+    const bool is_optional = head.starts_with('?') && path != head;
+    if (!is_optional ||
+        std::ranges::any_of(rows, [&path](const value& row) { return find_field(row, path); }))
+      out.push_back({column_label(head.substr(is_optional ? 1 : 0)), path,
+                     split_words(column.substr(head.size()), ":,")});
   }
   if (!out.empty())
     return out;
@@ -81,7 +85,8 @@ struct summary_printer {
       lines[0].push_back(printable(column.label));
       // The first column is typed into the next command, and a message is of no use without its end.
       const bool whole = options.truncate_length == 0 || &column == columns.data() ||
-                         column.label == "Message" || column.label.find("Error") != std::string::npos;
+                         column.label == "Message" || column.label == "Disks" ||
+                         column.label.find("Error") != std::string::npos;
       for (rapidjson::SizeType at = 0; at < list.Size(); ++at) {
         auto shown = printable(words(find_field(list[at], column.path), column.label));
         if (!whole && util::display_width(shown) > options.truncate_length)

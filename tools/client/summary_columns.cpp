@@ -9,11 +9,12 @@ namespace {
 
 struct summary_choice {
   const char* commands; ///< separated by commas; a kind stands for all verbs that print its objects
-  const char* columns;
+  const char* columns;  ///< one that begins with a question mark is left out unless a row has it
 };
 
 constexpr const char* object_verbs = "list,show,create,update,patch,upload,bundlize,password,bootenv,stage,"
-                                     "workflow,addprofile,removeprofile,addtask,removetask,reinstall";
+                                     "workflow,addprofile,removeprofile,addtask,removetask,reinstall,"
+                                     "cancel-install";
 
 constexpr summary_choice summary_choices[] = {
     {"bootenvs", "Name OS=OS.Name OnlyUnknown Available Bundle Errors"},
@@ -25,7 +26,10 @@ constexpr summary_choice summary_choices[] = {
     {"interfaces", "Name ActiveAddress Addresses Gateway"},
     {"jobs", "Uuid Machine Task State ExitState StartTime EndTime"},
     {"leases", "Addr Client=Token State ExpireTime"},
-    {"machines", "Name Address Workflow Stage BootEnv Runnable WorkflowComplete Profiles Errors"},
+    {"machines",
+     "Name Address Workflow Stage BootEnv Runnable WorkflowComplete Profiles Errors "
+     "?Installation=Meta.holdfast/installation ?Serial=Meta.holdfast/serial "
+     "?SystemUUID=Meta.holdfast/system-uuid ?Ports=Meta.holdfast/ports ?Disks=Meta.holdfast/disks"},
     {"params", "Name Type=Schema.type Secure Bundle Description"},
     {"plugin_providers list,plugin_providers show", "Name Version PluginVersion"},
     {"plugins", "Name Provider Available PluginErrors"},

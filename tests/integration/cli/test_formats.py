@@ -27,6 +27,7 @@ OBJECTS = """
     machines create web2; machines removetask web2 greet; machines workflow web2 empty; machines destroy web2
     machines update web1 'Runnable: true'; jobs create 'Machine: web1'; jobs purge
     !machines reinstall web1 --yes; !agent install; !agent register 52:54:00:00:00:01; !agent revoke
+    !machines cancel-install web1; machines forget-hardware web1; !agent use-order /dev/absent; agent disks
     users create bob; users password bob long-enough; users passwordhash word; users token bob"""
 DATA = """
     contents bundlize machine.json Name=m machines:web1; contents bundlize pack.json Name=pack templates:note --delete

@@ -64,6 +64,11 @@ def shows_the_progress_of_machines(cluster, browser):
     sees_rows(browser, "Recent jobs", [["install", "finished"], ["wipe", "finished"], ["wipe", "failed"], ["probe", "finished"]], slice(2))
     for text in ("complete", "3 of 3"):
         browser.sees(text, ".facts")
+    admin.call("POST", f"machines/{web}/inventory", {"Ports": ["52:54:00:00:00:01"], "Serial": MARKUP, "SystemUUID": "uuid-1", "Disks": [
+        {"Name": "/dev/sda", "Bytes": 1 << 40, "HasData": True}, {"Name": "/dev/sdb", "Bytes": 1 << 30, "HasData": False}]})
+    sees_rows(browser, "Disks", [["/dev/sda", "1024G", "holds data"], ["/dev/sdb", "1024M", "empty"]])
+    for text in (MARKUP, "uuid-1", "52:54:00:00:00:01"):
+        browser.sees(text, "main")
     browser.check_legible("a machine")
     lists = [url for url in browser.requested() if "/api/v3/machines" in url]
     expect(lists and all("slim=Params" in url for url in lists), f"machines were read with their params: {lists}")

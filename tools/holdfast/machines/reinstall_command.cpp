@@ -22,6 +22,10 @@ struct reinstall_words {
   bool confirmed = false;
 };
 
+bool is_installer_entry(const std::string& entry) {
+  return entry.starts_with("bootenv:") && entry.ends_with("-install");
+}
+
 /// The machine's own list may be older than its workflow's stages, or have tasks that the last run added.
 std::vector<std::string> entries_of_workflow(session& server, const std::string& name) {
   const auto workflow = server.get(join("workflows", name));
@@ -76,8 +80,7 @@ void reinstall(const reinstall_words& given, context& c) {
   const auto workflow = given.workflow.empty() ? text(machine, "Workflow") : given.workflow;
   const auto entries =
       workflow.empty() ? std::vector<std::string>() : entries_of_workflow(c.server(), workflow);
-  if (std::ranges::none_of(
-          entries, [](const auto& one) { return one.starts_with("bootenv:") && one.ends_with("-install"); }))
+  if (std::ranges::none_of(entries, is_installer_entry))
     throw failure{(workflow.empty() ? name + " has no workflow"
                                     : "the workflow " + workflow + " has no bootenv named *-install") +
                   ": choose one that installs a system with --workflow; `holdfast workflows list -F summary` "
@@ -97,7 +100,8 @@ void reinstall(const reinstall_words& given, context& c) {
   }
   if (may_set_runnable(c.server(), machine))
     add("replace", "/Runnable", "true");
-  // The agent reboots once for each value, so a second reinstall reaches a machine that has booted its disk instead.
+  // Each value is a new order, and the agent reboots once for it. So a second reinstall reaches a machine that has booted
+  // its disk instead.
   add("add", "/Meta/holdfast~1reinstall", json::quoted(std::to_string(msg::wall_ms())));
   try {
     request what;
@@ -116,6 +120,39 @@ void reinstall(const reinstall_words& given, context& c) {
                        " reboots if its agent is running; otherwise, boot it from the network");
 }
 
+bool has_installer_ahead(const value& machine) {
+  const auto tasks = json::texts_at(machine, "Tasks");
+  const auto next = std::clamp<std::int64_t>(json::integer_at(machine, "CurrentTask"), 0, std::ssize(tasks));
+  return text(machine, "BootEnv").ends_with("-install") ||
+         std::any_of(tasks.begin() + next, tasks.end(), is_installer_entry);
+}
+
+void cancel_installation(const std::string& id, context& c) {
+  auto machine = c.server().get(join("machines", id));
+  if (!has_installer_ahead(machine))
+    throw failure{text(machine, "Name") +
+                  " has no installation to cancel: it has ended, or was never assigned"};
+  const auto change = [&](std::string steps) {
+    request what;
+    what.method = "PATCH";
+    what.path = join("machines", text(machine, "Uuid"));
+    what.parameters = {{"force", "true"}};
+    what.body = std::move(steps);
+    what.reports_overrides = false;
+    return parse_json(c.server().call(std::move(what)).body, "the response");
+  };
+  const bool was_locked = flag(machine, "Locked");
+  // Only a change of stage drops the tasks.
+  machine = change(fmt::format(R"([{{"op":"replace","path":"/Locked","value":false}},)"
+                               R"({{"op":"replace","path":"/Workflow","value":""}},)"
+                               R"({{"op":"replace","path":"/Stage","value":"{}"}},)"
+                               R"({{"op":"replace","path":"/BootEnv","value":"local"}}])",
+                               text(machine, "Stage") == "local" ? "none" : "local"));
+  if (was_locked) // a locked machine takes only a write that unlocks it
+    machine = change(R"([{"op":"replace","path":"/Locked","value":true}])");
+  c.print(machine);
+}
+
 } // namespace
 
 void add_reinstall_command(CLI::App& machines, context& c) {
@@ -125,6 +162,20 @@ void add_reinstall_command(CLI::App& machines, context& c) {
   verb->add_option("--workflow", given->workflow, "the workflow that installs it; default: the machine's");
   verb->add_flag("-y,--yes", given->confirmed, "do not ask for confirmation");
   verb->callback([given, &c] { reinstall(*given, c); });
+
+  auto* cancel =
+      machines.add_subcommand("cancel-install", "withdraw an installation, and boot the machine's disk");
+  cancel->add_option("id", given->id)->required();
+  cancel->callback([given, &c] { cancel_installation(given->id, c); });
+
+  auto* forget = machines.add_subcommand("forget-hardware", "let another server take the machine's place");
+  forget->add_option("id", given->id)->required();
+  forget->callback([given, &c] {
+    request what;
+    what.method = "DELETE";
+    what.path = join("machines", join(given->id, "inventory"));
+    c.print(parse_json(c.server().call(std::move(what)).body, "the response"));
+  });
 }
 
 } // namespace holdfast::cli

@@ -16,6 +16,7 @@ function firstPending(machine, job) {
 // [tone, text] for badge().
 function stateOf(machine, job, total) {
   if (isBusy(job)) return ['accent', 'running'];
+  if (machine.Meta?.['holdfast/installation']?.startsWith('held')) return ['warning', 'held'];
   if (machine.WorkflowComplete && total > 0) return ['good', 'complete'];
   if (!machine.Runnable) return stateOfTask(machine, job) === 'failed' ? ['error', 'failed'] : ['warning', 'not runnable'];
   if (!machine.Available) return ['warning', 'unavailable'];

@@ -12,7 +12,7 @@ const POLL_MS = 1000;
 const ENDED_POLL_MS = 5000; // an agent writes its last lines after it has ended the job
 const SEARCH_MS = 10000; // a name filter reads every machine, so it is repeated less often
 const TYPING_MS = 250;
-const SLIM = {slim: 'Params,Meta'};
+const SLIM = {slim: 'Params'};
 const JOB_TONES = {created: 'accent', running: 'accent', incomplete: 'warning', failed: 'error', finished: 'good'};
 
 // Identifiers come from links and from machines, and must not lead to any other route.
@@ -151,6 +151,20 @@ function taskTable({machine, current, state}) {
   ], rows, {none: 'This machine has no tasks.'});
 }
 
+// What the server last reported. A disk is written as its size, `data` or `empty`, and its name.
+function hardware(machine) {
+  const reported = key => machine.Meta?.[`holdfast/${key}`] ?? '';
+  const disks = reported('disks').split('; ').filter(Boolean).map(entry => entry.split(' '));
+  return section('Hardware', null,
+    facts([['Serial number', reported('serial') || NONE], ['System UUID', reported('system-uuid') || NONE],
+      ['Ports', reported('ports') || machine.HardwareAddrs?.join(' ') || NONE], ['Installation', reported('installation') || NONE]]),
+    table('Disks', [
+      {title: 'Disk', long: true, cell: disk => disk[2]},
+      {title: 'Size', number: true, cell: disk => disk[0]},
+      {title: 'Contents', cell: disk => (disk[1] === 'empty' ? badge('', 'empty') : badge('warning', 'holds data'))},
+    ], disks, {none: 'No disks were reported.'}));
+}
+
 function machineDetails(state) {
   const {machine} = state;
   if (!machine) return section('Machine', link('All machines', 'machines'), problem(state.error));
@@ -160,6 +174,7 @@ function machineDetails(state) {
       problem(machine.Errors.join('. ')),
       facts([['State', badge(...row.state)], ['Current task', currentTask(row)], ['Tasks done', gauge(row)], ['Address', machine.Address || NONE],
         ['Workflow', machine.Workflow || NONE], ['Stage', machine.Stage || NONE], ['Bootenv', machine.BootEnv || NONE], ['UUID', machine.Uuid]])),
+    hardware(machine),
     section('Recent jobs', null, problem(state.jobsRefused), !!state.jobs && table('Recent jobs', [
       {title: 'Task', long: true, cell: job => link(job.Task, 'machines', machine.Uuid, job.Uuid)},
       {title: 'State', cell: jobBadge},
