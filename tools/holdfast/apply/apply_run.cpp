@@ -2,6 +2,7 @@
 
 #include "crypto/sealed_value.hpp"
 #include "tools/client/output.hpp"
+#include "tools/holdfast/apply/hardware_addresses.hpp"
 #include "util/http_status.hpp"
 #include "util/json_text.hpp"
 #include "util/limit_values.hpp"
@@ -30,6 +31,8 @@ request apply_request(std::string method, std::string path, std::optional<std::s
   what.method = std::move(method);
   what.path = std::move(path);
   what.body = std::move(body);
+  if (what.body && what.path.starts_with("machines"))
+    what.parameters.emplace_back("declarative", "true");
   return what;
 }
 
@@ -50,7 +53,10 @@ document object_in_reply(const reply& response) {
 }
 
 /// A secure value is sealed for one object, whose key exists only once the object does.
-document creation_body(field_changes changes, bool for_preview) {
+document creation_body(const apply_item& item, bool for_preview) {
+  auto changes = item.planned;
+  for (const auto& [field, content] : item.declared.progress)
+    changes.push_back({field, {}, {}, content});
   for (auto& one : changes)
     if (one.needs_sealing) // null makes the server check the permission alone
       one.after = for_preview ? std::optional<std::string>("null") : std::nullopt;
@@ -79,7 +85,7 @@ std::string previewed_write(const apply_item& item) {
   msg::json_object out;
   out.text("Model", prefix);
   if (item.result == apply_result::created)
-    return out.raw("Object", to_compact(creation_body(item.planned, true))).take();
+    return out.raw("Object", to_compact(creation_body(item, true))).take();
   auto changes = item.planned;
   for (auto& one : changes)
     if (one.needs_sealing)
@@ -112,8 +118,10 @@ void take_prediction(apply_item& item, const value& result) {
   if (item.result != apply_result::updated)
     return;
   item.effects = effective_changes(item.planned, *body);
-  if (item.effects.empty())
-    item.result = apply_result::unchanged;
+  if (!item.effects.empty())
+    return;
+  item.result = apply_result::unchanged;
+  std::ranges::move(item.write_warnings, std::back_inserter(item.warnings)); // they say why
 }
 
 /// The server fills in such a field.
@@ -288,6 +296,8 @@ std::string apply_run::preview(const std::vector<apply_item*>& items) {
   auto what = apply_request("POST", "objects/preview", msg::json_list(writes));
   if (what.body->size() > std::size_t{7} << 20)
     return "the changes are too large for one request";
+  if (std::ranges::any_of(asked, [](const auto* one) { return one->declared.kind->prefix == "machines"; }))
+    what.parameters.emplace_back("declarative", "true");
   if (server_.config().strict_templates)
     what.parameters.emplace_back("strict", "true");
   const auto response = server_.call_any(std::move(what));
@@ -324,6 +334,7 @@ std::string apply_run::check(std::vector<apply_item>& items) {
       (prefix == "machines" || prefix == "reservations" || prefix == "leases" ? numerous : shared)
           .push_back(&item);
   }
+  refuse_shared_hardware_addresses(server_, items);
   // The cost of a preview grows with the square of the number of these objects, and no object refers to them.
   constexpr std::size_t batch = 200;
   for (std::size_t from = 0; from == 0 || from < numerous.size(); from += batch) {
@@ -361,8 +372,8 @@ reply apply_run::send(request what) {
 /// Null if another client has created the same object meanwhile.
 document apply_run::create(apply_item& item) {
   const auto& declared = item.declared;
-  const auto response = send(apply_request("POST", std::string(declared.kind->prefix),
-                                           to_compact(creation_body(item.planned, false))));
+  const auto response =
+      send(apply_request("POST", std::string(declared.kind->prefix), to_compact(creation_body(item, false))));
   if (response.status == http_status::conflict || response.status == http_status::unprocessable_content) {
     if (const auto other = fetch(declared); !other.object.IsNull()) {
       if (!changes_of(declared, other.readable).empty())

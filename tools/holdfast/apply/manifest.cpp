@@ -42,6 +42,9 @@ constexpr std::string_view server_owned_fields[] = {
     "Partial",     "Secret",           "PluginErrors",    "PoolStatus",      "PoolAllocated", "CurrentJob",
     "CurrentTask", "RetryTaskAttempt", "TaskErrorStacks", "WorkflowComplete"};
 
+/// With these, a machine that is created from an export keeps its place in its workflow.
+constexpr const char* progress_fields[] = {"CurrentJob", "CurrentTask", "WorkflowComplete"};
+
 /// The server assigns these fields of a machine if they are empty.
 constexpr const char* assigned_machine_fields[] = {"Uuid", "Address", "Arch", "Stage", "BootEnv", "Pool"};
 /// Pools, jobs and discovery set these. A reset could install the machine again, or keep it from being recognized.
@@ -151,6 +154,10 @@ declared_object declare_object(listed_object listed, const std::string& file, bo
   };
   if (json::flag_at(out.fields, "Partial"))
     throw failure{out.place + ": the object is Partial. Export it without --slim and --params"};
+  for (const auto* name : progress_fields)
+    if (const auto* given = json::member(out.fields, name);
+        given != nullptr && out.kind->prefix == "machines")
+      out.progress.emplace_back(name, to_compact(*given));
   std::ranges::for_each(server_owned_fields, erase);
   if (whole)
     out.omitted = omitted_fields(out);

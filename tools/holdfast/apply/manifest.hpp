@@ -24,6 +24,8 @@ struct declared_object {
   std::string file;
   /// If the file is the whole object: the fields that it leaves out, with their default values. Otherwise null.
   document omitted{};
+  /// Fields of an exported machine that count only if it is created, with their JSON.
+  std::vector<std::pair<std::string, std::string>> progress{};
 
   [[nodiscard]] std::string label() const { return std::string(kind->prefix) + '/' + name; }
 };
