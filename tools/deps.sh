@@ -20,12 +20,12 @@ packaging_packages=(build-essential debhelper patchelf)
 service_packages=(dnsmasq-base ipxe nginx-light)
 guest_packages=(qemu-system-x86 ipxe-qemu ovmf 'debian-installer-12-netboot-amd64 | debian-installer-13-netboot-amd64')
 test_packages=(iptables iputils-arping tcpdump strace jq
-  openssl ca-certificates e2fsprogs btrfs-progs mount attr procps libfuse3-dev tmux libarchive-tools genisoimage
+  openssl ca-certificates e2fsprogs dosfstools fdisk btrfs-progs mount attr procps libfuse3-dev tmux libarchive-tools genisoimage
   etcd-server etcd-client
   "${service_packages[@]}" haproxy busybox rclone)
 gate_packages=("${test_packages[@]}" clang libclang-rt-dev clang-format clang-tidy 'clang-tidy-22 | clang-tidy (>= 1:19)' shellcheck
   'chromium | chromium-browser' 'chromium-driver | chromium-chromedriver')
-soak_packages=("${guest_packages[@]}" fdisk openssh-client
+soak_packages=("${guest_packages[@]}" openssh-client
   patroni python3-etcd postgresql lintian mmdebstrap debian-archive-keyring prometheus libyaml-cpp-dev) # the last builds earlier releases
 bench_packages=(keepalived wrk rsync syncthing postgresql
   nats-server redis-server time pacemaker pacemaker-cli-utils corosync resource-agents)

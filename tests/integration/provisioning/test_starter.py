@@ -3,6 +3,7 @@ import json
 import os
 import re
 import shlex
+import shutil
 import signal
 import subprocess
 
@@ -76,7 +77,7 @@ def test_discovery(site):
     host.start("register", '"; x', RS_TOKEN=token).exits(1, "not a hardware address")
 
 
-def test_old_tokens_end_once_the_disk_is_chosen(site):
+def test_boot_script_ends_old_tokens_on_request(site):
     choose = site.task('#!/bin/sh\n[ -e ~/go ] || exit 1; touch "$STARTER_FOLDER/revoke"; exit 16')
     host = Host(site, site.machine("", Workflow=site.workflow(("starter-debian-12-install", choose, site.task("#!/bin/sh\n")), ("local",))))
     old = site.with_token(host.variables["RS_TOKEN"])
@@ -107,9 +108,9 @@ def rendered(site, host, task):
     return site.call("GET", f"tasks/{task}/render/{host.uuid}")[0]["Content"]
 
 
-def select_disk(site, disks, wanted=""):
+def select_disk(site, disks, wanted="", **fields):
     """Runs the task with these disks in place of the host's. A disk is its name and flags. Returns the choice, or the job's log."""
-    host = site.installing(Params={"starter/disk": wanted})
+    host = site.installing(Params={"starter/disk": wanted}, **fields)
     setup = ["mount -t tmpfs none /sys", "mkdir /sys/block", f"mkdir {host.folder}/dev", f"touch {host.folder}/dev/null",
              f"mount --bind /dev/null {host.folder}/dev/null", f"mount --rbind {host.folder}/dev /dev", "mkdir -p /dev/disk/by-id"]
     for name, *flags in map(str.split, disks):
@@ -118,13 +119,14 @@ def select_disk(site, disks, wanted=""):
                   f"echo {0 if 'empty' in flags else 4194304} >{folder}/size", f"echo {int('ro' in flags)} >{folder}/ro",
                   f"echo {int('removable' in flags)} >{folder}/removable", f"ln -s ../../{name} /dev/disk/by-id/id-{name}"]
     script = write_file(host.folder / "script", rendered(site, host, "starter-select-disk"))
+    shutil.copy(site.program, host.folder / "holdfast-agent")
     write_file(host.folder / "bin/udevadm", "#!/bin/sh\n")
-    variables = {"PATH": "bin:/usr/bin:/bin", "STARTER_FOLDER": ".", "RS_BOOTENV": host.show("BootEnv"), "RS_UUID": host.uuid}
+    variables = {"PATH": "bin:/usr/bin:/bin:/usr/sbin", "STARTER_FOLDER": ".", "RS_BOOTENV": host.show("BootEnv"), "RS_UUID": host.uuid}
     # The test's folder may be below /dev, which is covered, so it is reached as the working directory.
     done = subprocess.run(["unshare", "--map-root-user", "--mount", "sh", "-ec", "\n".join([*setup, f"exec sh {script.name}"])],
                           env=variables, cwd=host.folder,
                           capture_output=True, text=True)
-    equal((done.returncode, done.stderr), (16 if host.text("disk") else 1, ""))
+    equal((done.returncode, done.stderr), (0 if host.text("disk") else 1, ""))
     return host.text("disk").strip().removeprefix("/dev/disk/by-id/id-") or done.stdout
 
 
@@ -136,11 +138,16 @@ def test_disk_selection(site):
     equal(select_disk(site, ["sda"], "/dev/sda"), "sda")
     equal(select_disk(site, ["sda", "sdb"], "/dev/disk/by-id/id-sdb"), "sdb")
     equal(select_disk(site, ["sda", "sdb usb"], "/dev/disk/by-id/id-sdb"), "sdb")
-    contains(select_disk(site, ["sda", "sdb"]), "id-sdb: sdb, 2048 MiB, fixed \nThis machine has 2 fixed disks")
+    contains(select_disk(site, ["sda", "sdb"]), "id-sdb: sdb, 2048 MiB, fixed, holds data \nThis machine has 2 fixed disks")
     contains(select_disk(site, others), "0 fixed disks")
     contains(select_disk(site, ["sda", "sdb"], "/dev/sda"), "It is now /dev/disk/by-id/id-sda.")
     for wanted in ("/dev/sda1", "/dev/sdb", "/dev/'; exit 16 #"):
         contains(select_disk(site, ["sda"], wanted), "none of these disks")
+    remembered = {"holdfast/system-disk": "/dev/disk/by-id/id-sdb 1"}
+    for wanted in ("", "/dev/sda"):
+        contains(select_disk(site, ["sda"], wanted, Meta=remembered), "is not the disk that this machine was installed on")
+    contains(select_disk(site, ["sda"], Meta={"holdfast/installed": "os/debian-13"}), "is not the disk")
+    equal([select_disk(site, ["sdb"], Meta=remembered), select_disk(site, ["sda"], "/dev/disk/by-id/id-sda", Meta=remembered)], ["sdb", "sda"])
 
 
 def test_installation_needs_keys_and_its_installer(site):
@@ -206,6 +213,8 @@ def test_restore_names_pending_installations(site):
     names, remedy = re.search(r"erased again: (.*?)\. .*: holdfast (.*)", warning()).groups()
     names = set(names.split(", "))
     equal(names & {host.name for host in (installing, idle, waiting, finished)}, {installing.name, waiting.name})
+    discovered = Host(site, site.machine("", Workflow="discover"))
+    expect(discovered.name in re.search(r"boot it again: (.*?)\. ", warning())[1].split(", "), "a machine in discovery is not named")
     for name in names:
         site.run(*shlex.split(remedy.replace("NAME", shlex.quote(name))))
     expect("erased" not in warning(), "the remedy left an installation")
