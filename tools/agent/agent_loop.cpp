@@ -23,7 +23,7 @@ machine_facts facts_of(const json::value& machine, const std::string& context) {
           .in_context = json::text_at(machine, "Context") == context,
           .runnable = json::flag_at(machine, "Runnable") && json::flag_at(machine, "Available"),
           .complete = json::flag_at(machine, "WorkflowComplete"),
-          .held = meta != nullptr && json::text_at(*meta, "holdfast/installation").starts_with("held")};
+          .held = is_installation_held(machine)};
 }
 
 class agent_loop {
@@ -294,6 +294,11 @@ private:
 
 int run_agent(api_client& client, const agent_options& options) {
   return agent_loop(client, options).run();
+}
+
+bool is_installation_held(const json::value& machine) {
+  const auto* meta = json::object_at(machine, "Meta");
+  return meta != nullptr && json::text_at(*meta, "holdfast/installation").starts_with("held");
 }
 
 void check_boot_env(api_client& client, const std::string& name) {

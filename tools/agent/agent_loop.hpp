@@ -25,6 +25,7 @@ struct agent_options {
 /// Returns the exit status. Throws std::runtime_error.
 int run_agent(api_client& client, const agent_options& options);
 
+[[nodiscard]] bool is_installation_held(const json::value& machine);
 /// The agent would reboot its host out of a misspelled one. Throws std::runtime_error.
 void check_boot_env(api_client& client, const std::string& name);
 /// The file holds the token alone, or the JSON that `machines token` prints. Throws std::runtime_error.

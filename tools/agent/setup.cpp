@@ -60,9 +60,8 @@ void install_service(api_client& client, const agent_options& options, const std
   // Only a system on a disk keeps a unit.
   const auto boot_env =
       options.boot_env.empty() || is_installer(options.boot_env) ? "local" : options.boot_env;
-  const auto* meta = json::object_at(machine, "Meta");
-  const bool is_held = meta != nullptr && json::text_at(*meta, "holdfast/installation").starts_with("held");
-  if (current != boot_env && !is_held && options.boot_env.empty() && options.context.empty())
+  if (current != boot_env && !is_installation_held(machine) && options.boot_env.empty() &&
+      options.context.empty())
     throw std::runtime_error(
         "the machine's bootenv is " + current + ", and the agent would reboot it into that. To " +
         "keep this system, run: holdfast machines update " + util::shell_word(options.machine) +

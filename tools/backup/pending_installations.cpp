@@ -13,16 +13,6 @@
 namespace holdfast::cli {
 namespace {
 
-bool awaits_installation(const json::value& machine) {
-  if (json::text_at(machine, "BootEnv").ends_with("-install"))
-    return true;
-  const auto tasks = json::texts_at(machine, "Tasks");
-  const auto next = std::clamp<std::int64_t>(json::integer_at(machine, "CurrentTask"), 0, std::ssize(tasks));
-  return std::any_of(tasks.begin() + next, tasks.end(), [](const std::string& entry) {
-    return entry.starts_with("bootenv:") && entry.ends_with("-install");
-  });
-}
-
 std::vector<std::string> machine_names(const msg::object_view& view, bool (*accept)(const json::value&)) {
   const api::projection fields({"Name", "BootEnv", "Tasks", "CurrentTask"});
   std::vector<std::string> names;
@@ -36,6 +26,16 @@ std::vector<std::string> machine_names(const msg::object_view& view, bool (*acce
 }
 
 } // namespace
+
+bool awaits_installation(const json::value& machine) {
+  if (json::text_at(machine, "BootEnv").ends_with("-install"))
+    return true;
+  const auto tasks = json::texts_at(machine, "Tasks");
+  const auto next = std::clamp<std::int64_t>(json::integer_at(machine, "CurrentTask"), 0, std::ssize(tasks));
+  return std::any_of(tasks.begin() + next, tasks.end(), [](const std::string& entry) {
+    return entry.starts_with("bootenv:") && entry.ends_with("-install");
+  });
+}
 
 std::vector<msg::transaction> held_installations(const msg::object_view& view) {
   std::vector<msg::transaction> out;

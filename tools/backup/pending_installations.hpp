@@ -3,12 +3,16 @@
 
 #include "store/object_view.hpp"
 #include "store/transaction.hpp"
+#include "util/json_value.hpp"
 
 #include <string>
 
 namespace holdfast::cli {
 
-/// Holds the installation of each machine that is in an installer's bootenv or has one ahead in its task list.
+/// Whether the machine is in an installer's bootenv or has one ahead in its task list.
+[[nodiscard]] bool awaits_installation(const json::value& machine);
+
+/// Holds the installation of each such machine.
 [[nodiscard]] std::vector<msg::transaction> held_installations(const msg::object_view& view);
 
 /// Names those machines. Empty if there are none.

@@ -135,7 +135,7 @@ def test_a_held_installation_does_nothing(site):
         server.change(Runnable=True)
         assert server.start() is None and "is held" in server.log()
         if remedy:
-            site.change(server.path, Locked=False)
+            assert "is held" in server.run("machines update NAME 'Locked: false'")
         server.run(server.remedies()[remedy], "y\n")
         assert (server.state(), server.remedies(), server.show("Locked")) == (state, None, not remedy)
 
@@ -162,7 +162,8 @@ def test_the_boot_port_orders_nothing(site):
             server.client.call("PATCH", "meta/" + server.path, replace("/holdfast~1installation", "ordered"))
             server.run("machines approve NAME")
             assert (server.state(), server.boots_installer(), server.use()) == ("held-unapproved", False, None)
-            site.call("DELETE", server.path)
+            server.run("machines cancel-install NAME")
+            assert server.show("Meta")["holdfast/installed"] == "-"
 
 
 def test_jobs_and_defaults_may_chain_to_installers(site):
@@ -209,6 +210,13 @@ def test_an_old_record_is_no_order(site):
             assert not server.boots_installer() and not server.use()
 
 
+def test_a_pack_with_an_exported_machine_orders_nothing(site):
+    server = Server(site)
+    site.change(server.path, Workflow=INSTALL)
+    site.call("POST", "contents", {"meta": {"Name": "moved"}, "sections": {"machines": {server.uuid: site.call("DELETE", server.path)}}})
+    assert (server.state(), server.boots_installer()) == ("held-copied", False)
+
+
 def test_a_record_is_a_pattern_for_another_server(site):
     record = site.call("GET", Server(site).install().path) | {"Uuid": None, "Name": "twin", "HardwareAddrs": [mac_of(next(NUMBERS))]}
     meta = site.call("POST", "machines", record)["Meta"]
@@ -220,7 +228,7 @@ def test_apply_installs_once(site, field):
     server = Server(site)
     text = f"{{Kind: machines, Name: {server.name}, {field}: {INSTALL if field == 'Workflow' else site.foreign}}}"
     assert f"the disk of {server.name} {ERASED}" in server.run("apply - --dry-run", text) and server.state() is None
-    assert ERASED in server.run("apply -", text)
+    assert ERASED in server.run("apply - -F json", text) and ERASED in json.loads(site.operator.out)["Objects"][0]["Warnings"][0]
     if field == "Workflow":
         server.install()
         site.change(server.path, Workflow="discover")

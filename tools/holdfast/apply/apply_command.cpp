@@ -72,6 +72,10 @@ std::string item_json(const apply_item& item, const apply_options& options) {
       changes.push_back(change.take());
   }
   std::ranges::transform(item.warnings, std::back_inserter(warnings), json::quoted);
+  if (!options.dry_run && item.needs_write()) // the write's own response has printed it
+    for (const auto& warning : item.write_warnings)
+      if (warning.contains("will be erased"))
+        warnings.push_back(json::quoted(warning));
   return msg::json_object()
       .text("Kind", item.declared.kind->prefix)
       .text("Name", item.declared.name)

@@ -1,5 +1,6 @@
 #include "tools/holdfast/machines/machine_commands.hpp"
 
+#include "tools/backup/pending_installations.hpp"
 #include "tools/client/documents/json_access.hpp"
 #include "tools/client/documents/printable.hpp"
 #include "util/http_status.hpp"
@@ -120,16 +121,9 @@ void reinstall(const reinstall_words& given, context& c) {
                        " reboots if its agent is running; otherwise, boot it from the network");
 }
 
-bool has_installer_ahead(const value& machine) {
-  const auto tasks = json::texts_at(machine, "Tasks");
-  const auto next = std::clamp<std::int64_t>(json::integer_at(machine, "CurrentTask"), 0, std::ssize(tasks));
-  return text(machine, "BootEnv").ends_with("-install") ||
-         std::any_of(tasks.begin() + next, tasks.end(), is_installer_entry);
-}
-
 void cancel_installation(const std::string& id, context& c) {
   auto machine = c.server().get(join("machines", id));
-  if (!has_installer_ahead(machine))
+  if (!awaits_installation(machine))
     throw failure{text(machine, "Name") +
                   " has no installation to cancel: it has ended, or was never assigned"};
   const auto change = [&](std::string steps) {

@@ -283,7 +283,9 @@ void insert(transaction_draft& draft, pack& p, const content_request& request, b
       if (desc.name == "machines") {
         const auto before = json::parse_stored(draft.base().get(desc.name, key));
         follow_addresses(draft, as_write(request), before ? &*before : nullptr, object, object.GetAllocator());
-        follow_installation(draft, as_write(request), {before ? &*before : nullptr}, object, object.GetAllocator());
+        const auto* stored = before ? &*before : nullptr;
+        follow_installation(draft, as_write(request), {stored, origin_of_record(draft, as_write(request), stored, object)},
+                            object, object.GetAllocator());
         follow_assignments(draft, as_write(request), before ? &*before : nullptr, object, object.GetAllocator());
       }
       put_object(draft, desc, key, object, object.GetAllocator(), name, true);

@@ -95,7 +95,7 @@ std::string shared_port_text(const msg::object_view& view, const json::value& ma
 bool has_stage_map(const msg::object_view& view, const json::value& machine) {
   constexpr std::string_view param = "change-stage/map";
   const auto* own = json::object_at(machine, "Params");
-  return (own != nullptr && json::member(*own, param) != nullptr && view.get("params", param)) ||
+  return (own != nullptr && json::member(*own, param) != nullptr) ||
          any_source_has(inherited_param_sources(view, "machines", machine), param);
 }
 

@@ -42,14 +42,20 @@ void put_installed_names(const name_list& names, json::value& machine, json::all
   set_meta_value(machine, installed_key, names.empty() ? "-" : fmt::to_string(fmt::join(names, ",")), memory);
 }
 
-/// An installer that checks orders has left the disk alone unless it has used one. Of others, nothing is known.
+/// Whether an installer in this state cannot have written. Of one that does not check orders, that is known only if it
+/// was never served.
+bool is_disk_untouched(const msg::object_view& view, const std::string& installer, installation_state state) {
+  using enum installation_state;
+  if (state == ordered || state == unordered)
+    return checks_orders(view, installer);
+  return state == held_locked || state == held_unapproved || state == held_duplicate;
+}
+
 void note_installer_left(const msg::object_view& view, const task_list& was, installation_state state,
                          json::value& machine, json::allocator& memory) {
   constexpr std::size_t most_remembered = 16;
-  const bool untouched = state != installation_state::used && state != installation_state::none &&
-                         state != installation_state::held_restored &&
-                         state != installation_state::held_copied && checks_orders(view, was.boot_env);
-  if (!is_installer(was.boot_env) || was.boot_env == json::text_at(machine, "BootEnv") || untouched)
+  if (!is_installer(was.boot_env) || was.boot_env == json::text_at(machine, "BootEnv") ||
+      is_disk_untouched(view, was.boot_env, state))
     return;
   auto names = installed_names(machine, "");
   const auto name = installation_name(was, was.boot_env);
@@ -131,10 +137,13 @@ private:
     if (order.server.ports.empty())
       order.server = known_hardware(after_);
     put_installation(draft_, state, std::move(order), after_, memory_);
-    if (is_held(state)) {
-      draft_.warn(hold_text(after_));
-      draft_.warn(order_remedy(after_));
-    }
+    if (is_held(state))
+      warn_of_hold();
+  }
+
+  void warn_of_hold() {
+    draft_.warn(hold_text(after_));
+    draft_.warn(order_remedy(after_));
   }
 
   /// Tasks of public packs assign installers, and so does drpcli's agent by the param change-stage/map.
@@ -213,7 +222,7 @@ private:
     const bool locks = json::flag_at(after_, "Locked") && !json::flag_at(*before_, "Locked");
     const bool drops_tasks = is_.workflow != was_.workflow || (is_.tasks.empty() && !was_.tasks.empty());
     if (is_held(state_))
-      return;
+      return warn_of_hold();
     if (!locks && !drops_tasks)
       return follow_addresses_of_order();
     if (state_ == installation_state::used)
