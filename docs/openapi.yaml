@@ -754,6 +754,7 @@ components:
         Disk: {$ref: "#/components/schemas/DiskReport"}
         Label: {type: string}
         Unfinished: {type: boolean}
+        Guessed: {type: boolean}
     UsedOrder:
       type: object
       properties:

@@ -60,6 +60,8 @@ void add_disk_commands(CLI::App& app, const std::shared_ptr<invocation>& call) {
   use->add_option("disk", call->erasure.disk, "the disk that the installer is about to erase")->required();
   use->add_option("--label", call->erasure.label, "the ID of the disk's partition table");
   use->add_flag("--unfinished", call->erasure.unfinished, "nobody has used the system on the disk");
+  use->add_flag("--guessed", call->erasure.guessed,
+                "nobody has named the disk, so fail if another is missing");
   use->callback([call] {
     auto cluster = call->client(); // an unknown outcome could waste the order, so it waits for the cluster
     call->host.print_line(use_order(cluster, call->options.machine, call->erasure));

@@ -165,7 +165,8 @@ std::string use_order(api_client& client, const std::string& machine, const eras
   const auto reply = client.send({"POST", "machines/" + machine + "/use-order",
                                   '{' + inventory_fields(reported_ports()) + R"(,"Disk":)" +
                                       disk_json(*disk) + R"(,"Label":)" + json::quoted(request.label) +
-                                      R"(,"Unfinished":)" + (request.unfinished ? "true}" : "false}")});
+                                      R"(,"Unfinished":)" + (request.unfinished ? "true" : "false") +
+                                      R"(,"Guessed":)" + (request.guessed ? "true}" : "false}")});
   return json::string_at(document_of(reply), "ID");
 }
 

@@ -31,6 +31,7 @@ struct erase_request {
   std::string disk{};
   std::string label{};
   bool unfinished = false;
+  bool guessed = false;
 };
 
 /// Returns the order's ID. Throws unless the installer may write to the disk.

@@ -84,7 +84,9 @@ json::document decode_with_notes(const kind& desc, std::string_view method, std:
 }
 
 /// These come first, because a response has room for only a few warnings.
-write_plan with_body_warnings(write_plan plan, const body_notes& notes, std::vector<std::string> warnings) {
+write_plan with_body_warnings(write_plan plan, const transaction_draft& draft, const body_notes& notes,
+                              std::vector<std::string> warnings) {
+  warnings.insert(warnings.begin(), draft.warnings().begin(), draft.warnings().end());
   if (notes.repeated)
     warnings.push_back("the key " + msg::as_utf8(notes.repeated->substr(0, 100)) +
                        " appears twice in one object, so only its last value is used");
@@ -100,7 +102,6 @@ write_plan finish(transaction_draft& draft, const write_request& request, const 
   plan.status = status;
   if (desc.rules->warnings)
     plan.warnings = desc.rules->warnings(object, draft);
-  plan.warnings.insert(plan.warnings.begin(), draft.warnings().begin(), draft.warnings().end());
   std::string after(*draft.get(desc.name, key));
   // The creator has sent all that is in the object, except for its secret.
   plan.body = status == http_status::created ? shown_to(request.asker, desc.name, key, std::move(after))
@@ -128,7 +129,7 @@ write_plan put_changed(transaction_draft& draft, const write_request& request, c
   follow_write(draft, request, key, &found.doc, object, memory);
   put_over(draft, desc, key, object, memory, found.server.bundle, found.doc);
   draft.forget_if_unchanged(desc.name, key);
-  return with_body_warnings(finish(draft, request, key, object, http_status::ok), notes,
+  return with_body_warnings(finish(draft, request, key, object, http_status::ok), draft, notes,
                             sent ? sent->warnings(object) : std::vector<std::string>());
 }
 
@@ -222,7 +223,8 @@ write_plan plan_create(const msg::view_ptr& view, const write_request& request) 
     return desc.rules->create(std::move(draft), request, doc);
   follow_write(draft, request, key, nullptr, doc, doc.GetAllocator());
   put_object(draft, desc, key, doc, doc.GetAllocator());
-  return with_body_warnings(finish(draft, request, key, doc, http_status::created), notes, sent.warnings(doc));
+  return with_body_warnings(finish(draft, request, key, doc, http_status::created), draft, notes,
+                            sent.warnings(doc));
 }
 
 write_plan plan_replace(const msg::view_ptr& view, const write_request& request) {

@@ -91,6 +91,39 @@ def test_an_assignment_orders_one_erasure(site, line):
     assert "already erased" in server.run(re.search("`holdfast (.*?)`", said)[1])
 
 
+def test_a_cancel_says_whether_it_came_in_time(site):
+    server = Server(site)
+    site.change(server.path, Workflow=INSTALL)
+    assert "warning" not in server.run("machines cancel-install NAME")
+    site.change(server.path, Workflow=INSTALL)
+    order = server.use()
+    assert "does not begin again" in server.run("machines update NAME 'Locked: true'")
+    assert not server.use(Label=order, Unfinished=True)
+    site.change(server.path, Locked=False)
+    server.run("machines reinstall NAME -y")
+    assert "An earlier attempt has erased" in server.run("machines render NAME task starter-install")
+    assert "already erased" in server.run("machines cancel-install NAME")
+    server.install().run("machines reinstall NAME -y")
+    assert "warning" not in server.run("machines cancel-install NAME")
+    site.change(server.path, BootEnv=site.foreign)
+    assert "may still" in server.run("machines cancel-install NAME")
+
+
+def test_the_remaining_disk_is_not_guessed(site):
+    server = Server(site)
+    system = {"Name": "/dev/disk/by-id/system", "Bytes": 1 << 30, "HasData": False}
+    server.client.call("POST", server.path + "/inventory", server.hardware | {"Disks": [system, server.disk]})
+    site.change(server.path, Workflow=INSTALL)
+    assert not server.use(Guessed=True) and server.use()
+
+
+def test_a_pool_move_is_an_order(site):
+    server = Server(site)
+    _, headers, _ = site.api.request("POST", "/api/v3/pools/default/allocateMachines",
+                                     {"pool/machine-list": [server.uuid], "pool/workflow": INSTALL})
+    assert ERASED in headers["warning"] and server.use()
+
+
 def test_an_order_names_the_hardware(site):
     server, other = Server(site), mac_of(next(NUMBERS))
     site.change(server.path, Workflow=INSTALL)
@@ -198,6 +231,16 @@ def test_an_import_keeps_the_progress(site, line):
         assert (server.state(), server.boots_installer(), server.use()) == ("held-copied", False, None)
 
 
+def test_an_import_with_a_replaced_card_is_no_order(site):
+    for keeps_uuid, keeps_addresses in ((True, True), (True, False), (False, True), (False, False)):
+        server, port = Server(site).install(), mac_of(next(NUMBERS))
+        server.client.call("POST", server.path + "/inventory", server.hardware | {"Ports": [port]})
+        record = site.call("DELETE", server.path)
+        record |= {"Uuid": server.uuid if keeps_uuid else None, "HardwareAddrs": [server.mac if keeps_addresses else port]}
+        assert "is not installed again" in server.run("machines create -", json.dumps(record))
+        assert site.call("GET", "machines/Name:" + server.name)["Meta"] == record["Meta"]
+
+
 def test_an_old_record_is_no_order(site):
     server = Server(site)
     site.change(server.path, Workflow=INSTALL)
@@ -219,7 +262,8 @@ def test_a_pack_with_an_exported_machine_orders_nothing(site):
 
 def test_a_record_is_a_pattern_for_another_server(site):
     record = site.call("GET", Server(site).install().path) | {"Uuid": None, "Name": "twin", "HardwareAddrs": [mac_of(next(NUMBERS))]}
-    meta = site.call("POST", "machines", record)["Meta"]
+    assert ERASED in site.operator.run("machines create -", json.dumps(record))
+    meta = site.call("GET", "machines/Name:twin")["Meta"]
     assert meta["holdfast/installation"] == "ordered" and "holdfast/serial" not in meta and "holdfast/system-disk" not in meta
 
 
@@ -244,7 +288,8 @@ def test_apply_installs_once(site, field):
 def test_apply_knows_an_installation_of_an_earlier_release(site):
     server = Server(site, site.machine("local", OS="debian-12"))
     text = f"{{Kind: machines, Name: {server.name}, Description: changed, Workflow: {INSTALL}}}"
-    assert "already been through" in server.run("apply -", text)
+    said = server.run("apply -", text)
+    assert said.count("already been through") == said.count("warning") == 1, said
     assert server.show("Description", "Workflow") == ("changed", "")
     assert ERASED in server.run("apply -", text.replace("12", "13"))
 
@@ -281,6 +326,10 @@ def test_a_known_server_on_another_port(site):
         assert status_of(site.discovery, "POST", "inventory", server.hardware | fields) == 404
     assert site.discovery.call("POST", "inventory", server.hardware | {"Ports": [port]})["Uuid"] == server.uuid
     assert "unknown" not in site.text("holdfast.ipxe?mac=" + port) and server.show("HardwareAddrs") == [server.mac]
+    second = {"Name": "by-port", "HardwareAddrs": [port], "Workflow": INSTALL}
+    assert server.uuid in server.run("apply - --kind machines", json.dumps(second), code=1)
+    assert "is held" in server.run("machines create -", json.dumps(second))
+    server.run("machines destroy by-port")
     site.change(server.path, BootEnv=site.foreign)
     assert not server.boots_installer(port)
     site.change(server.path, Workflow=INSTALL)

@@ -1,6 +1,7 @@
 #include "tools/holdfast/apply/apply_run.hpp"
 
 #include "crypto/sealed_value.hpp"
+#include "rebar/install/machine_marks.hpp"
 #include "tools/client/output.hpp"
 #include "tools/holdfast/apply/hardware_addresses.hpp"
 #include "util/http_status.hpp"
@@ -135,6 +136,21 @@ field_changes declared_changes(const value& stored, const declared_object& decla
   auto changes = changes_between(stored, declared.fields, pruned_maps::all);
   std::ranges::move(changes_between(stored, declared.omitted, pruned_maps::all), std::back_inserter(changes));
   return changes;
+}
+
+/// A second write would not change what the server keeps for itself, and would repeat its warning.
+void drop_kept_fields(apply_item& item) {
+  auto& fields = item.declared.fields;
+  if (item.declared.kind->prefix != "machines")
+    return;
+  if (auto* meta = json::member(fields, "Meta"); meta != nullptr && meta->IsObject())
+    for (const auto& keys : {api::hardware_keys, api::installation_keys})
+      for (const auto key : keys)
+        meta->EraseMember(string_value(key, fields.GetAllocator()));
+  const auto is_repeat = [](const std::string& one) { return one.contains("has already been through"); };
+  if (std::ranges::any_of(item.write_warnings, is_repeat))
+    for (const auto* name : {"Workflow", "Stage", "BootEnv", "Tasks"})
+      fields.EraseMember(name);
 }
 
 bool lost_to_other_writer(const reply& response) {
@@ -443,6 +459,7 @@ void apply_run::write(apply_item& item) {
     }
     done = creates ? "it was created" : "it was updated";
     // Secure values of a new object, and fields that the write has reset, such as Runnable.
+    drop_kept_fields(item);
     auto rest = changes_of(item.declared, result);
     const auto is_sent = [creates](const field_change& one) { return !creates && one.needs_sealing; };
     if (!std::ranges::all_of(rest, is_sent)) {

@@ -1,6 +1,7 @@
 #include "tools/holdfast/apply/hardware_addresses.hpp"
 
 #include "objects/name_rules.hpp"
+#include "rebar/install/machine_marks.hpp"
 #include "util/http_status.hpp"
 #include "util/json_texts.hpp"
 
@@ -33,7 +34,7 @@ std::map<std::string, std::string> stored_owners(session& server, const std::vec
       declared[json::text_at(item.seen.object, "Uuid")] = addresses_in(item.declared.fields);
   request what;
   what.path = "machines";
-  what.parameters = {{"slim", "Params,Meta"}};
+  what.parameters = {{"slim", "Params"}};
   const auto response = server.call_any(std::move(what));
   std::map<std::string, std::string> owners;
   if (response.status == http_status::forbidden) // the server refuses such a user the addresses of others
@@ -44,11 +45,16 @@ std::map<std::string, std::string> stored_owners(session& server, const std::vec
   for (rapidjson::SizeType at = 0; machines.IsArray() && at < machines.Size(); ++at) {
     const auto key = json::text_at(machines[at], "Uuid");
     const auto next = declared.find(key);
-    for (const auto& address : addresses_in(machines[at]))
-      if (next == declared.end() || next->second.contains(address))
-        owners[address] =
-            fmt::format("{}. If this is the same server, add `Uuid: {}` to the file, which renames it",
-                        json::text_at(machines[at], "Name"), key);
+    auto addresses = next != declared.end() ? next->second : addresses_in(machines[at]);
+    std::erase_if(addresses,
+                  [had = addresses_in(machines[at])](const auto& one) { return !had.contains(one); });
+    if (next == declared.end())
+      for (auto& port : api::meta_list(api::meta_value(machines[at], api::ports_key), ' '))
+        addresses.insert(std::move(port));
+    for (const auto& address : addresses)
+      owners[address] =
+          fmt::format("{}. If this is the same server, add `Uuid: {}` to the file, which renames it",
+                      json::text_at(machines[at], "Name"), key);
   }
   return owners;
 }

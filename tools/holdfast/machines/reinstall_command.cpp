@@ -110,7 +110,12 @@ void reinstall(const reinstall_words& given, context& c) {
     what.path = join("machines", text(machine, "Uuid"));
     what.body = msg::json_list(steps);
     what.reports_overrides = false;
-    c.print(parse_json(c.server().call(std::move(what)).body, "the response"));
+    const auto result = parse_json(c.server().call(std::move(what)).body, "the response");
+    if (const auto* meta = json::object_at(result, "Meta");
+        meta != nullptr && json::text_at(*meta, "holdfast/installation").starts_with("held"))
+      throw failure{"the installation of " + name +
+                    " is held, because only a user can order it: log in with -U and -P"};
+    c.print(result);
   } catch (const failure& error) {
     if (std::string_view(error.what()).find("Test op failed") == std::string_view::npos)
       throw;
@@ -137,10 +142,10 @@ void cancel_installation(const std::string& id, context& c) {
   };
   const bool was_locked = flag(machine, "Locked");
   // Only a change of stage drops the tasks.
-  machine = change(fmt::format(R"([{{"op":"replace","path":"/Locked","value":false}},)"
-                               R"({{"op":"replace","path":"/Workflow","value":""}},)"
+  machine = change(fmt::format(R"([{}{{"op":"replace","path":"/Workflow","value":""}},)"
                                R"({{"op":"replace","path":"/Stage","value":"{}"}},)"
                                R"({{"op":"replace","path":"/BootEnv","value":"local"}}])",
+                               was_locked ? R"({"op":"replace","path":"/Locked","value":false},)" : "",
                                text(machine, "Stage") == "local" ? "none" : "local"));
   if (was_locked) // a locked machine takes only a write that unlocks it
     machine = change(R"([{"op":"replace","path":"/Locked","value":true}])");

@@ -189,8 +189,9 @@ sections:
                 -o Dir::State::status=/dev/null -o Dir::Cache="$PWD/apt" -o APT::Sandbox::User=root -o Acquire::Languages=none \
                 -o APT::Install-Recommends=false -o Acquire::ForceHash=SHA256 "$@"
             }
-            advice="Nothing was erased. To boot the old system, run: holdfast machines cancel-install $RS_UUID"$'\n'$retry
-            echo "Checking the mirror and the packages. Nothing is erased yet."
+            advice=$retry
+            [ -n "$erased" ] || advice="Nothing was erased. To boot the old system, run: holdfast machines cancel-install $RS_UUID"$'\n'$retry
+            echo "Checking the mirror and the packages. ${erased:-Nothing is erased yet.}"
             cat sources.list
             mkdir -p apt/lists/partial apt/archives/partial
             apt_get -q --error-on=any update
@@ -216,7 +217,7 @@ sections:
             }
             advice= # a refusal has its own
             order=$("$STARTER_FOLDER/holdfast-agent" use-order "$disk" --label "$(probe PTUUID "$device")" \
-              $(! is_unfinished || echo --unfinished))
+              $(! is_unfinished || echo --unfinished) $([ -n "$wanted$remembered" ] || echo --guessed))
             advice=$retry
             echo "Erasing $disk"
             partitions | xargs -r wipefs -q -a
@@ -333,9 +334,10 @@ sections:
         wanted=$(echo '{{.Param "starter/disk" | b64enc}}' | base64 -d)
         remembered=$(echo '{{index .Machine.Meta "holdfast/system-disk" | default "" | b64enc}}' | base64 -d)
         installed=$(echo '{{index .Machine.Meta "holdfast/installed" | default "" | b64enc}}' | base64 -d)
+        erased='{{if index .Machine.Meta "holdfast/erased"}}An earlier attempt has erased the old system.{{end}}'
         probe() { blkid -p -s "$1" -o value "$2" || true; }
         refuse() {
-          echo "$1 Nothing was erased. To continue, run:"
+          echo "$1 ${erased:-Nothing was erased.} To continue, run:"
           echo "  holdfast machines set $RS_UUID param starter/disk to PATH"
           echo "  holdfast machines update $RS_UUID '{\"Runnable\": true}'"
           exit 1

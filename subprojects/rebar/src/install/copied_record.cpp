@@ -12,13 +12,6 @@
 namespace holdfast::api {
 namespace {
 
-/// Only the server writes these entries, when it begins a workflow.
-bool is_installer_workflow_list(const task_list& list) {
-  return !list.workflow.empty() && std::ranges::any_of(list.tasks, [](const std::string& entry) {
-    return entry.starts_with("bootenv:") && is_installer(entry);
-  });
-}
-
 /// False if someone has given the exported machine another workflow or stage.
 bool is_list_of_its_work(const transaction_draft& draft, const task_list& list) {
   if (list.workflow.empty()) {
@@ -34,15 +27,16 @@ bool is_list_of_its_work(const transaction_draft& draft, const task_list& list) 
   return task_sources_in(draft).stages_of(list.workflow) == stages;
 }
 
-/// Scripts make new machines by editing an exported one.
+/// Scripts make new machines by editing an exported one. Other addresses alone do not show that, because cards are
+/// replaced, so the original must still be here as another machine.
 bool describes_other_server(const msg::object_view& view, const json::value& sent) {
   const auto own = hardware_addresses(sent);
-  const auto ports = reported_ports(sent);
-  address_set original(ports.begin(), ports.end());
-  if (const auto job = json::parse_stored(view.get("jobs", json::text_at(sent, "CurrentJob"))))
-    original.merge(hardware_addresses(view, json::text_at(*job, "Machine")));
-  return !own.empty() && !original.empty() &&
-         std::ranges::none_of(own, [&original](const std::string& one) { return original.contains(one); });
+  const auto job = json::parse_stored(view.get("jobs", json::text_at(sent, "CurrentJob")));
+  const auto key = job ? json::string_at(*job, "Machine") : std::string();
+  const auto original = hardware_addresses(view, key);
+  return !own.empty() && !original.empty() && std::ranges::none_of(own, [&](const std::string& port) {
+    return original.contains(port) || machines_reporting(view, port).contains(key);
+  });
 }
 
 record_origin origin_of_new_record(const transaction_draft& draft, const write_request& request,
@@ -60,6 +54,12 @@ record_origin origin_of_new_record(const transaction_draft& draft, const write_r
 }
 
 } // namespace
+
+bool is_installer_workflow_list(const task_list& list) {
+  return !list.workflow.empty() && std::ranges::any_of(list.tasks, [](const std::string& entry) {
+    return entry.starts_with("bootenv:") && is_installer(entry);
+  });
+}
 
 record_origin origin_of_record(const transaction_draft& draft, const write_request& request,
                                const json::value* before, const json::value& sent) {

@@ -78,18 +78,26 @@ std::vector<std::string> installer_obstacles(const transaction_draft& draft, con
 }
 
 std::string shared_port_text(const msg::object_view& view, const json::value& machine) {
-  auto ports = hardware_addresses(machine);
+  const auto own = hardware_addresses(machine);
+  auto ports = own;
   for (auto& port : reported_ports(machine))
     ports.insert(std::move(port));
+  const auto key = json::string_at(machine, "Uuid");
   auto others = machines_with(view, ports);
-  others.erase(json::string_at(machine, "Uuid"));
+  others.erase(key);
+  const bool is_listed = !others.empty();
+  for (auto port = own.begin(); port != own.end() && others.empty(); ++port) {
+    others = machines_reporting(view, *port);
+    others.erase(key);
+  }
   if (others.empty())
     return {};
-  const auto theirs = hardware_addresses(view, *others.begin());
   return fmt::format(
-      "the port {} of {} also belongs to the machine {}. If both are one server, destroy the record "
-      "that you do not need; otherwise correct their HardwareAddrs",
-      *std::ranges::find_first_of(theirs, ports), json::text_at(machine, "Name"), *others.begin());
+      "a port of {} also belongs to the machine {}. If both are one server, destroy the record that "
+      "you do not need. Otherwise {}",
+      json::text_at(machine, "Name"), *others.begin(),
+      is_listed ? "correct their HardwareAddrs"
+                : "run `holdfast machines forget-hardware " + *others.begin() + '`');
 }
 
 bool has_stage_map(const msg::object_view& view, const json::value& machine) {

@@ -102,14 +102,16 @@ public:
         by_user_(request.asker == nullptr || !is_machine(*request.asker)) {}
 
   void run() {
-    if ((pending_.empty() && state_ == installation_state::none && !is_installer(was_.boot_env)) ||
-        !tracks_installations(view_))
+    if (pending_.empty() && state_ == installation_state::none && !is_installer(was_.boot_env))
       return;
+    if (by_user_ && is_installer(was_.boot_env) && !is_installer(is_.boot_env))
+      warn_if_too_late();
+    if (!tracks_installations(view_))
+      return warn_of_earlier_format();
     if (meta_value(after_, installed_key).empty())
       put_installed_names(installed_names(after_, before_ ? installed_os(was_) : ""), after_, memory_);
     note_installer_left(view_, was_, state_, after_, memory_);
     if (pending_.empty()) {
-      warn_if_too_late();
       put(installation_state::none);
     } else if (assigns_installer(was_, is_) || is_restart()) {
       assign();
@@ -211,10 +213,26 @@ private:
                       fmt::to_string(fmt::join(written, ", ")), key));
   }
 
+  /// A cancel that says nothing has saved the disk.
   void warn_if_too_late() {
-    if (by_user_ && state_ == installation_state::used)
+    if (!meta_value(after_, erased_key).empty())
       draft_.warn(fmt::format(
           "the installer has already erased the disk of {}, which may have no system that boots", name()));
+    else if (!is_disk_untouched(view_, was_.boot_env, state_) && !checks_orders(view_, was_.boot_env))
+      draft_.warn(
+          fmt::format("the installer {} does not ask for an order. If it has booted on {}, it may have "
+                      "erased the disk, or may still do so",
+                      was_.boot_env, name()));
+  }
+
+  void warn_of_earlier_format() {
+    if (!by_user_ || pending_.empty() || !(assigns_installer(was_, is_) || is_restart()))
+      return;
+    if (is_checked())
+      draft_.warn("this installer erases nothing until the cluster's upgrade is finished. Run `holdfast ha "
+                  "upgrade --finish`, and order the installation again");
+    else
+      warn_of_order();
   }
 
   /// A user's write that leaves the machine with the installers that it had.
@@ -225,22 +243,31 @@ private:
       return warn_of_hold();
     if (!locks && !drops_tasks)
       return follow_addresses_of_order();
-    if (state_ == installation_state::used)
-      warn_if_too_late();
-    else if (is_checked())
+    if (state_ == installation_state::used) {
+      put(state_); // with another ID than the disk has
+      draft_.warn(fmt::format("the installer has already erased the disk of {}. It may finish its tasks, but "
+                              "does not begin again",
+                              name()));
+    } else if (is_checked()) {
       put(locks ? installation_state::held_locked : installation_state::unordered);
-    else if (locks)
+    } else if (locks) {
       draft_.warn(fmt::format("locking does not stop the installer {} from erasing {}. To cancel, run `{}`",
                               pending_.front(), name(), cancel_command(after_)));
+    }
   }
 
   /// An order that was given before the machine had an address is for the first server that a user names.
   void follow_addresses_of_order() {
-    const auto order = hardware_addresses(*before_).empty() && !hardware_addresses(after_).empty()
+    const auto addresses = hardware_addresses(after_);
+    const auto order = addresses != hardware_addresses(*before_) && !addresses.empty()
                            ? read_order(view_, json::text_at(after_, "Uuid"))
                            : std::nullopt;
-    if (order && order->open && order->server.ports.empty())
+    if (!order || !order->open)
+      return;
+    if (order->server.ports.empty())
       assign();
+    else if (is_checked() && !is_same_server(order->server, known_hardware(after_)))
+      draft_.warn("the order to erase is still for the previous hardware. " + order_remedy(after_));
   }
 
   transaction_draft& draft_;
@@ -296,6 +323,13 @@ void follow_installation(transaction_draft& draft, const write_request& request,
   const bool by_user = request.asker == nullptr || !is_machine(*request.asker);
   if (by_user && change.before != nullptr && names_other_server(*change.before, after))
     forget_hardware(after, memory);
+  if (const auto list = task_list_of(after); change.origin == record_origin::imported &&
+                                             pending_installers(list).empty() &&
+                                             is_installer_workflow_list(list))
+    draft.warn(
+        fmt::format("{} keeps the progress of its record, and is not installed again. To erase it, run "
+                    "`holdfast machines reinstall {}`",
+                    json::text_at(after, "Name"), json::text_at(after, "Uuid")));
   installation_change(draft, request, change, after, memory).run();
 }
 
@@ -305,6 +339,7 @@ void follow_installer_progress(transaction_draft& draft, const task_list& was, j
       !tracks_installations(draft.base()))
     return;
   note_installer_left(draft.base(), was, installation_of(machine), machine, memory);
+  set_meta_value(machine, erased_key, "", memory);
   if (pending_installers(task_list_of(machine)).empty())
     put_installation(draft, installation_state::none, {}, machine, memory);
 }

@@ -9,6 +9,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 namespace holdfast::api {
 namespace {
 
@@ -17,6 +19,7 @@ struct erase_request {
   disk_report disk;
   std::string label;       ///< the ID of its partition table
   bool unfinished = false; ///< nobody has used what the installation with that ID wrote
+  bool guessed = false;    ///< the installer has chosen the disk because it sees no other
 };
 
 erase_request parse_erase_request(const write_request& request) {
@@ -24,7 +27,8 @@ erase_request parse_erase_request(const write_request& request) {
   erase_request out{parse_hardware(body),
                     {},
                     util::to_lower(json::text_at(body, "Label")),
-                    json::flag_at(body, "Unfinished")};
+                    json::flag_at(body, "Unfinished"),
+                    json::flag_at(body, "Guessed")};
   if (const auto* disk = json::object_at(body, "Disk");
       !disk || !json::read_value(*disk, out.disk, json::typing::strict))
     throw api_error(undecodable(request.method, "Disk must be an object with Name and HasData"));
@@ -36,9 +40,10 @@ erase_request parse_erase_request(const write_request& request) {
 std::string assignment_refusal(const msg::object_view& view, const json::value& machine) {
   if (is_held(installation_of(machine)))
     return hold_text(machine) + ". " + order_remedy(machine);
-  if (!is_installer(json::text_at(machine, "BootEnv")))
-    return "the installation was cancelled";
   const auto job = current_job(view, machine);
+  if (!is_installer(json::text_at(machine, "BootEnv")) ||
+      (job && is_under_way(*job) && json::array_at(machine, "Tasks").empty()))
+    return "the installation was cancelled";
   if (job && is_under_way(*job) &&
       (!is_for_current_task(machine, *job) || !json::flag_at(machine, "Runnable")))
     return fmt::format("the machine was paused or given other tasks during this job. To go on, run `holdfast "
@@ -61,6 +66,20 @@ std::string order_refusal(const erase_order& order, const erase_request& asked) 
   return asked.disk.name + " holds data, and no user has ordered its erasure";
 }
 
+/// The only disk that is left is not the one that the user had in mind if another has failed since.
+std::string guess_refusal(const erase_order& order, const erase_request& asked, std::string_view machine) {
+  if (!asked.guessed || !asked.disk.has_data || asked.label == order.id)
+    return {};
+  for (const auto& disk : order.server.disks)
+    if (std::ranges::count(asked.server.disks, disk.name, &disk_report::name) == 0 &&
+        order.server.disks.size() > asked.server.disks.size())
+      return fmt::format(
+          "{} holds data, and the machine's disk {} is missing. Repair that, or name the disk to "
+          R"(erase. Then run `holdfast machines update {} '{{"Runnable": true}}'`)",
+          asked.disk.name, disk.name, machine);
+  return {};
+}
+
 } // namespace
 
 write_plan plan_order_use(const msg::view_ptr& view, const write_request& request) {
@@ -77,13 +96,23 @@ write_plan plan_order_use(const msg::view_ptr& view, const write_request& reques
   if (refusal.empty())
     if (const auto cause = order_refusal(order, asked); !cause.empty())
       refusal = cause + ". " + order_remedy(*machine);
-  if (!refusal.empty())
-    throw api_error({"machines", key, "Conflict", {"Nothing is erased: " + refusal}, http_status::conflict});
+  if (refusal.empty())
+    refusal = guess_refusal(order, asked, key);
+  const error_body refused{
+      "machines", key, "Conflict", {"Nothing is erased: " + refusal}, http_status::conflict};
+  const bool use_was_lost =
+      order.open && asked.label == order.id && is_same_server(order.server, asked.server);
+  if (!refusal.empty() && !use_was_lost)
+    throw api_error(refused);
   auto& memory = machine->GetAllocator();
   const auto id = put_installation(draft, installation_state::used, order, *machine, memory);
   set_meta_value(*machine, system_disk_key, asked.disk.name + ' ' + id, memory);
+  if (refusal.empty())
+    set_meta_value(*machine, erased_key, "true", memory);
   machine.put_plain(draft);
   draft.expect_unchanged("machines", key);
+  if (!refusal.empty())
+    return {draft.take(), refused.code, to_json(refused)};
   return {draft.take(), http_status::ok, msg::json_object().text("ID", id).take()};
 }
 

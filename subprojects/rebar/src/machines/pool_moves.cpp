@@ -102,6 +102,10 @@ public:
     write_plan out{draft_.take(), results.size() < keys.size() ? pool_move_continues : http_status::ok,
                    msg::json_list(results)};
     out.warnings = std::move(warnings_);
+    // The others are about params, which a move does not always read.
+    for (const auto& text : draft_.warnings())
+      if (text.find("will be erased") != text.npos || text.find("is held") != text.npos)
+        out.warnings.push_back(text);
     return out;
   }
 

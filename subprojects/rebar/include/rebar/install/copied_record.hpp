@@ -12,6 +12,9 @@ enum class record_origin : std::uint8_t {
   imported, ///< the same, and its task list is stored as it was sent
 };
 
+/// Whether the list is that of a workflow with an installer. Only the server makes one, when it begins the workflow.
+[[nodiscard]] bool is_installer_workflow_list(const task_list& list);
+
 /// `before` is null for a new machine. Only a user's write can be a copy.
 [[nodiscard]] record_origin origin_of_record(const transaction_draft& draft, const write_request& request,
                                              const json::value* before, const json::value& sent);

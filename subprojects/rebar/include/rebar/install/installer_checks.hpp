@@ -11,7 +11,7 @@ namespace holdfast::api {
 [[nodiscard]] std::vector<std::string> installer_obstacles(const transaction_draft& draft,
                                                            const json::value& machine, const task_list& list);
 
-/// Names another machine that has a port of this one in its HardwareAddrs; empty if there is none.
+/// Names another machine that has a port of this one; empty if there is none.
 [[nodiscard]] std::string shared_port_text(const msg::object_view& view, const json::value& machine);
 
 /// Whether a profile, a stage or the machine has the param by which drpcli's agent changes stages.

@@ -16,6 +16,8 @@ inline constexpr std::string_view serial_key = "holdfast/serial";
 inline constexpr std::string_view disks_key = "holdfast/disks";
 /// "NAME ID": the disk for which an order was last used, and that order's ID.
 inline constexpr std::string_view system_disk_key = "holdfast/system-disk";
+/// "true" from the use of an order until the machine's tasks have led it out of the installer.
+inline constexpr std::string_view erased_key = "holdfast/erased";
 /// The installations that the machine has been through, separated by commas: see installation_name().
 inline constexpr std::string_view installed_key = "holdfast/installed";
 /// One of installation_states, while the machine is in an installer or has one ahead.
@@ -25,7 +27,7 @@ inline constexpr std::string_view installation_key = "holdfast/installation";
 inline constexpr std::string_view installations_prefix = "_installations";
 
 inline constexpr std::array hardware_keys{ports_key, system_uuid_key, serial_key, disks_key};
-inline constexpr std::array installation_keys{system_disk_key, installed_key, installation_key};
+inline constexpr std::array installation_keys{system_disk_key, erased_key, installed_key, installation_key};
 
 /// An active member of an earlier release would neither withdraw an order nor protect these keys.
 [[nodiscard]] inline bool tracks_installations(const msg::object_view& view) {
