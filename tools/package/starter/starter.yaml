@@ -171,6 +171,7 @@ sections:
             security=$(text '{{.Param "starter/security-mirror" | b64enc}}')
             components=$(text '{{.Param "starter/components" | b64enc}}')
             proxy=$(text '{{.Param "starter/proxy" | b64enc}}')
+            [[ $proxy != http://* || $proxy =~ :[0-9]+/?$ ]] || proxy=${proxy%/}:80 # APT's default port, but not curl's
             [ -z "$proxy" ] || export http_proxy=$proxy https_proxy=$proxy
             export DEBIAN_FRONTEND=noninteractive LC_ALL=C.UTF-8
             {{template "starter-disk.sh.tmpl" .}}
