@@ -755,6 +755,8 @@ components:
         Label: {type: string}
         Unfinished: {type: boolean}
         Guessed: {type: boolean}
+        Param: {type: string}
+        Value: {type: string}
     UsedOrder:
       type: object
       properties:

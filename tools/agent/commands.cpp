@@ -62,6 +62,8 @@ void add_disk_commands(CLI::App& app, const std::shared_ptr<invocation>& call) {
   use->add_flag("--unfinished", call->erasure.unfinished, "nobody has used the system on the disk");
   use->add_flag("--guessed", call->erasure.guessed,
                 "nobody has named the disk, so fail if another is missing");
+  use->add_option("--param", call->erasure.param,
+                  "NAME=VALUE that has chosen the disk; fail if it has changed");
   use->callback([call] {
     auto cluster = call->client(); // an unknown outcome could waste the order, so it waits for the cluster
     call->host.print_line(use_order(cluster, call->options.machine, call->erasure));

@@ -162,11 +162,15 @@ std::string use_order(api_client& client, const std::string& machine, const eras
   if (disk == disks.end())
     throw std::runtime_error(request.disk +
                              " is no disk of this host: choose one that the command `disks` lists");
-  const auto reply = client.send({"POST", "machines/" + machine + "/use-order",
-                                  '{' + inventory_fields(reported_ports()) + R"(,"Disk":)" +
-                                      disk_json(*disk) + R"(,"Label":)" + json::quoted(request.label) +
-                                      R"(,"Unfinished":)" + (request.unfinished ? "true" : "false") +
-                                      R"(,"Guessed":)" + (request.guessed ? "true}" : "false}")});
+  const auto flag = [](bool value) { return value ? "true" : "false"; };
+  const auto name = request.param.substr(0, request.param.find('='));
+  const auto value = request.param.substr(std::min(name.size() + 1, request.param.size()));
+  const auto reply =
+      client.send({"POST", "machines/" + machine + "/use-order",
+                   '{' + inventory_fields(reported_ports()) + R"(,"Disk":)" + disk_json(*disk) +
+                       R"(,"Label":)" + json::quoted(request.label) + R"(,"Unfinished":)" +
+                       flag(request.unfinished) + R"(,"Guessed":)" + flag(request.guessed) + R"(,"Param":)" +
+                       json::quoted(name) + R"(,"Value":)" + json::quoted(value) + '}'});
   return json::string_at(document_of(reply), "ID");
 }
 

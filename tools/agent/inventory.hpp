@@ -32,6 +32,7 @@ struct erase_request {
   std::string label{};
   bool unfinished = false;
   bool guessed = false;
+  std::string param{}; ///< NAME=VALUE
 };
 
 /// Returns the order's ID. Throws unless the installer may write to the disk.

@@ -117,6 +117,16 @@ def test_the_remaining_disk_is_not_guessed(site):
     assert not server.use(Guessed=True) and server.use()
 
 
+def test_a_corrected_disk_param_stops_the_job(site):
+    for holder in ("machine", "profile"):
+        server = Server(site, site.machine("local", Profiles=[profile := site.make("profiles")]))
+        site.change(server.path, Workflow=INSTALL)
+        site.change(server.path if holder == "machine" else "profiles/" + profile, Params={"starter/disk": "/dev/right"})
+        server.client.call("POST", server.path + "/params/starter/disk", json.dumps("/dev/wrong"))
+        assert not server.use(Param="starter/disk", Value="") and not server.use(Param="starter/disk", Value="/dev/wrong")
+        assert server.use(Param="starter/disk", Value="/dev/right")
+
+
 def test_a_pool_move_is_an_order(site):
     server = Server(site)
     _, headers, _ = site.api.request("POST", "/api/v3/pools/default/allocateMachines",
@@ -385,7 +395,8 @@ def test_the_first_start_ends_earlier_tokens(site, crash):
     early = site.with_token(published.call("POST", host.path + "/next-token", {"Secret": "x" * 16})["Token"])
     assert (status_of(early, "GET", host.path), status_of(site.api, "POST", host.path + "/next-token", {"Secret": "x" * 16})) == (403, 403)
     if crash != "none":
-        write_file(token.with_suffix(".next"), "y" * 32 + " " + published.call("POST", host.path + "/next-token", {"Secret": "y" * 32})["Token"])
+        saved = published.call("POST", host.path + "/next-token", {"Secret": "y" * 32})["Token"]
+        write_file(token.with_suffix(".next"), "y" * 32 + " " + saved)
     if crash == "after the change":
         published.call("PATCH", host.path, patch(Secret="y" * 32))
     assert "earlier tokens" in host.work("--token-file", token, RS_TOKEN=None)

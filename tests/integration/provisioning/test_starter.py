@@ -147,7 +147,8 @@ def test_disk_selection(site):
     for wanted in ("", "/dev/sda"):
         contains(select_disk(site, ["sda"], wanted, Meta=remembered), "is not the disk that this machine was installed on")
     contains(select_disk(site, ["sda"], Meta={"holdfast/installed": "os/debian-13"}), "is not the disk")
-    equal([select_disk(site, ["sdb"], Meta=remembered), select_disk(site, ["sda"], "/dev/disk/by-id/id-sda", Meta=remembered)], ["sdb", "sda"])
+    equal(select_disk(site, ["sdb"], Meta=remembered), "sdb")
+    equal(select_disk(site, ["sda"], "/dev/disk/by-id/id-sda", Meta=remembered), "sda")
 
 
 def test_installation_needs_keys_and_its_installer(site):

@@ -217,7 +217,7 @@ sections:
               esac
             }
             advice= # a refusal has its own
-            order=$("$STARTER_FOLDER/holdfast-agent" use-order "$disk" --label "$(probe PTUUID "$device")" \
+            order=$("$STARTER_FOLDER/holdfast-agent" use-order "$disk" --param "starter/disk=$wanted" --label "$(probe PTUUID "$device")" \
               $(! is_unfinished || echo --unfinished) $([ -n "$wanted$remembered" ] || echo --guessed))
             advice=$retry
             echo "Erasing $disk"

@@ -3,6 +3,7 @@
 #include "rebar/install/installation.hpp"
 #include "rebar/install/inventory.hpp"
 #include "rebar/install/machine_marks.hpp"
+#include "rebar/install/user_values.hpp"
 #include "rebar/jobs/job_machine.hpp"
 #include "rebar/jobs/machine_state.hpp"
 #include "util/values.hpp"
@@ -20,6 +21,8 @@ struct erase_request {
   std::string label;       ///< the ID of its partition table
   bool unfinished = false; ///< nobody has used what the installation with that ID wrote
   bool guessed = false;    ///< the installer has chosen the disk because it sees no other
+  std::string param{};     ///< the one that has chosen the disk; empty: none
+  std::string value{};     ///< what the installer has read there
 };
 
 erase_request parse_erase_request(const write_request& request) {
@@ -28,7 +31,9 @@ erase_request parse_erase_request(const write_request& request) {
                     {},
                     util::to_lower(json::text_at(body, "Label")),
                     json::flag_at(body, "Unfinished"),
-                    json::flag_at(body, "Guessed")};
+                    json::flag_at(body, "Guessed"),
+                    json::string_at(body, "Param"),
+                    json::string_at(body, "Value")};
   if (const auto* disk = json::object_at(body, "Disk");
       !disk || !json::read_value(*disk, out.disk, json::typing::strict))
     throw api_error(undecodable(request.method, "Disk must be an object with Name and HasData"));
@@ -75,9 +80,30 @@ std::string guess_refusal(const erase_order& order, const erase_request& asked, 
         order.server.disks.size() > asked.server.disks.size())
       return fmt::format(
           "{} holds data, and the machine's disk {} is missing. Repair that, or name the disk to "
-          R"(erase. Then run `holdfast machines update {} '{{"Runnable": true}}'`)",
-          asked.disk.name, disk.name, machine);
+          R"(erase{}. Then run `holdfast machines update {} '{{"Runnable": true}}'`)",
+          asked.disk.name, disk.name, asked.param.empty() ? "" : " in the param " + asked.param, machine);
   return {};
+}
+
+/// An installer's checks take minutes, in which a user may notice that the param names the wrong disk.
+std::string param_refusal(const msg::object_view& view, const json::value& machine,
+                          const erase_request& asked) {
+  if (asked.param.empty() || !is_user_only(view, asked.param))
+    return {};
+  const auto key = json::text_at(machine, "Uuid");
+  std::string now;
+  for (const auto& source :
+       user_param_sources(view, machine, view.get("machines", key), user_values_of(view, key), asked.param))
+    if (auto found = msg::find_param(*source.object, json_escaped(asked.param))) {
+      const auto value = json::parse(found->take_value());
+      now = value ? json::text(*value) : "";
+      break;
+    }
+  if (now == asked.value)
+    return {};
+  return fmt::format("the param {} has changed during this job. To go on, run `holdfast machines update {} "
+                     R"('{{"Runnable": true}}'`)",
+                     asked.param, key);
 }
 
 } // namespace
@@ -96,6 +122,8 @@ write_plan plan_order_use(const msg::view_ptr& view, const write_request& reques
   if (refusal.empty())
     if (const auto cause = order_refusal(order, asked); !cause.empty())
       refusal = cause + ". " + order_remedy(*machine);
+  if (refusal.empty())
+    refusal = param_refusal(*view, *machine, asked);
   if (refusal.empty())
     refusal = guess_refusal(order, asked, key);
   const error_body refused{
