@@ -60,7 +60,8 @@ class Mirror:
             protocol_version = "HTTP/1.1"
 
             def do_GET(self):
-                path = os.path.normpath(urllib.parse.unquote(self.path)).removeprefix("/debian/")
+                path = os.path.normpath(urllib.parse.unquote(urllib.parse.urlsplit(self.path).path))  # it is a proxy too
+                path = path.removeprefix("/debian/")
                 mirror.requested.append(path)
                 file = mirror.file(path)
                 self.send_response(200 if file else 404)

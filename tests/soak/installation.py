@@ -4,6 +4,7 @@
     installation.py DAEMON CLI CACHE [12|13] [BIOS|UEFI]
 
 CACHE keeps Debian's packages between runs. The guest has an empty disk and a second one with a swap partition, which must not change.
+It tries two network ports before its disk, its clock is two years behind, and it reaches the mirror only through a proxy.
 """
 import hashlib
 import json
@@ -27,6 +28,8 @@ from vip_rig import sh  # noqa: E402
 
 STEP_SECONDS = 5400  # the processor is emulated
 DISCOVERED = "m-" + MAC.replace(":", "")
+SECOND_MAC, SYSTEM_UUID, SERIAL = "52:54:00:12:34:57", "6f1c1c7e-8d0a-4b57-9c35-0d6f5b3a9e11", "SN-4711"
+PASSWORD = "console password"
 LINES = 200_000
 TASK = f"""#!/bin/sh
 echo run >>/root/runs
@@ -53,11 +56,15 @@ class Guest:
         sh(f"truncate -s 12G {self.system} && truncate -s 64M {self.data} && echo ',,S' | sfdisk -q {self.data}")
         sh(f"truncate -s 63M {self.data}.swap && mkswap {self.data}.swap && dd if={self.data}.swap of={self.data} bs=1M seek=1")
         switch = f"{site.rig.prefix}-sw"
-        sh(f"ip -n {switch} tuntap add guest mode tap && ip -n {switch} link set guest master brC up")
-        self.command = ["nsenter", f"--net=/run/netns/{switch}", "qemu-system-x86_64", "-accel", "tcg", "-m", "2048", "-nographic",
-                        "-device", "virtio-rng-pci", "-netdev", "tap,id=lan,ifname=guest,script=no,downscript=no",
-                        "-device", f"virtio-net-pci,netdev=lan,mac={MAC},bootindex=1" + (",romfile=" if firmware == "UEFI" else "")]
-        for name, file, order in (("data", self.data, ""), ("system", self.system, ",bootindex=2")):
+        clock = time.strftime("%Y-%m-%d", time.gmtime(time.time() - 2 * 365 * 86400))
+        self.command = ["nsenter", f"--net=/run/netns/{switch}", "qemu-system-x86_64", "-m", "2048", "-nographic",
+                        "-accel", "tcg", "-device", "virtio-rng-pci", "-rtc", f"base={clock}",
+                        "-uuid", SYSTEM_UUID, "-smbios", f"type=1,serial={SERIAL}"]
+        for order, mac in enumerate((MAC, SECOND_MAC), 1):
+            sh(f"ip -n {switch} tuntap add guest{order} mode tap && ip -n {switch} link set guest{order} master brC up")
+            self.command += ["-netdev", f"tap,id=lan{order},ifname=guest{order},script=no,downscript=no", "-device",
+                             f"virtio-net-pci,netdev=lan{order},mac={mac},bootindex={order}" + (",romfile=" if firmware == "UEFI" else "")]
+        for name, file, order in (("data", self.data, ""), ("system", self.system, ",bootindex=3")):
             self.command += ["-drive", f"if=none,id={name},file={file},format=raw,cache=unsafe",
                              "-device", f"virtio-blk-pci,drive={name},serial={name}{order}"]
         if firmware == "UEFI":
@@ -86,6 +93,15 @@ class Guest:
         result = wait_for(met, STEP_SECONDS, what, step=3)
         say(what)
         return result
+
+    def answer(self, prompt, text):
+        self.wait(lambda: re.search(prompt + r".*(\n.*){0,20}\Z", self.screen()[-4000:]), f"the console shows '{prompt}'")
+        self.process.stdin.write(text.encode() + b"\n")
+        self.process.stdin.flush()
+
+    def run_on_console(self, word):
+        self.answer(r"root@\S+#", f"echo {word}-$(id -u)")
+        self.wait(lambda: f"{word}-0" in self.screen(), f"root has a shell in the {word}")
 
 
 class Story:
@@ -125,6 +141,12 @@ class Story:
         listed = self.guide.run("Discover the machine", self.server)
         expect(re.search(rf"{DISCOVERED} +10\.77\.0\.1\d\d +discover +true", listed), listed)
         expect(self.guest.system.stat().st_blocks == 0 and not self.mirror.requested, "discovery has used the disk or the mirror")
+        shown = self.server.ask(f"machines show {DISCOVERED} -F summary")
+        for fact in (f"{MAC} {SECOND_MAC}", SYSTEM_UUID, SERIAL, "64M data /dev/disk/by-id/virtio-data",
+                     "12G empty /dev/disk/by-id/virtio-system"):
+            expect(fact in shown, shown)
+        self.guest.answer("root password", PASSWORD)
+        self.guest.run_on_console("image")
 
     def install(self):
         assign, wait = self.guide.commands("Install Debian").splitlines()
@@ -134,9 +156,14 @@ class Story:
         expect(self.guest.system.stat().st_blocks == 0, "the installer has written to a disk that nobody chose")
         for line in re.findall(r"^  (holdfast .*)", refusal, re.M):
             self.guide.shell(self.server, line.replace("PATH", "/dev/disk/by-id/virtio-system"))
-        self.guest.wait(lambda: any("Unpacking" in self.log(job) for job in self.jobs("starter-install")), "packages are being unpacked")
+        job = self.wait_job("starter-install", "running")
+        self.guest.wait(lambda: re.search("Unpacking|Task starter-install", self.log(job)), "packages are being unpacked")
+        expect("Unpacking" in self.log(job), self.log(job)[-3000:])
         lost = self.cut_power()
+        key = self.server.ask(f"machines show {NAME}")["Uuid"]
+        published = re.search("RS_TOKEN='(.*?)'", sh(f"curl -fsS http://{self.site.rig.vip}:8091/machines/{key}/settings.sh"))[1]
         self.wait_job("starter-inventory", "finished", 2)
+        expect("Invalid token" in self.server.run(f"--token {published} info get").stderr, "a published token has outlived the installer")
         self.guide.shell(self.server, wait)
         lost.power_on()
 
@@ -144,7 +171,13 @@ class Story:
         facts = self.guest.wait(lambda: sh(f"busybox nc -w 5 {self.server.ask(f'machines show {NAME}')['Address']} 22 </dev/null", False)
                                 and self.ssh("hostname; cat /etc/debian_version; systemctl is-active holdfast-agent; "
                                              "grep root: /etc/shadow"), "SSH login")
-        expect(re.match(rf"{NAME}\n{release}\.\d+\nactive\n", facts) and "root:*:" in facts, facts)
+        expect(re.match(rf"{NAME}\n{release}\.\d+\nactive\n", facts) and "root:$6$" in facts, facts)
+        expect(len(self.server.ask("machines list")) == 1, "the second port has registered the server again")
+        expect(abs(int(self.ssh("date +%s")) - time.time()) < 600, "the installed system has the wrong time")
+        self.ssh("apt-get update --error-on=any")
+        self.guest.answer(f"{NAME} login:", "root")
+        self.guest.answer("Password:", PASSWORD)
+        self.guest.run_on_console("system")
         expect(len(self.jobs("starter-install")) == 1, "the installation has run twice")
         key = self.ssh("ssh-keygen -l -f /etc/ssh/ssh_host_ed25519_key.pub").split()[1]
         expect(key in self.log(self.jobs("starter-configure")[0]), "the job's log lacks the host key")
@@ -168,8 +201,9 @@ class Story:
         self.server.ask(f"--token {token} info get")
         self.guide.run("Install it again", self.server, typed="y\n")
         self.wait_job("starter-select-disk", "finished", 2)
+        self.server.ask(f"--token {token} info get")
+        self.wait_job("starter-install", "finished", 2)
         self.guest.wait(lambda: "Invalid token" in self.server.run(f"--token {token} info get").stderr, "the old system's token has ended")
-        self.wait_job("starter-install", "running")
 
 
 def main(daemon, cli, cache, release="12", firmware="BIOS"):
@@ -186,7 +220,9 @@ def main(daemon, cli, cache, release="12", firmware="BIOS"):
         say(f"the image has {(site.folder / 'image/initrd.img').stat().st_size >> 20} MiB")
         mirror.requested.clear()
         # On a busy host, emulated timer interrupts come too late for the kernel's check at boot, and it panics.
-        params = {"mirror": url, "security-mirror": "", "components": "main", "kernel-args": "console=ttyS0,115200 no_timer_check"}
+        params = {"mirror": "http://mirror.test/debian", "proxy": f"http://{CLIENT}", "security-mirror": "", "components": "main",
+                  "kernel-args": "console=ttyS0,115200 no_timer_check",
+                  "root-password-hash": sh(f"openssl passwd -6 {shlex.quote(PASSWORD)}").strip()}
         for name, value in params.items():
             site.servers[0].ask(f"profiles set global param starter/{name} to -", json.dumps(value))
         guest = Guest(site, firmware)
