@@ -115,7 +115,6 @@ def check_objects(call):
     call("reportHardware", server, body=hardware)
     call("recognizeServer", body=hardware)
     call("useEraseOrder", server, body=hardware | {"Disk": disk, "Label": "", "Unfinished": False})
-    call("getNextMachineToken", server, body={"Secret": "x" * 16}, fails=True)
     call("forgetHardware", server)
     call("deleteMachine", server)
     for name, target in (("renderTemplate", "note"), ("renderTask", "greet"), ("renderBootEnv", "env"), ("renderStage", "setup")):
@@ -189,6 +188,9 @@ def main():
         checker.call(second.client(), "joinCluster", body={"Token": token, "Address": cluster.consensus_addr(second)})
         wait_for(lambda: checker.call(second.client(), "getJoinProgress", body={"Token": token})["Stage"] == "member", 30, "the join")
         check_objects(call)
+        machine = call("createMachine", body={"Name": "rotated"})["Uuid"]
+        agent = first.client(authorization="Bearer " + call("getMachineToken", machine)["Token"])
+        checker.call(agent, "getNextMachineToken", machine, body={"Secret": "x" * 16})
         check_data(call)
         for name, (method, path, operation) in checker.operations.items():
             if method == "GET" and "{" not in path and "200" in operation["responses"] and operation["tags"] != ["internal"]:

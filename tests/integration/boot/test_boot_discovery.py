@@ -18,7 +18,7 @@ SECRET = "correct-horse-battery"
 NO_PERMISSION = re.compile(r"/metrics|/swagger.json|/api/v3/(info|objects|indexes.*|ws|uploads/.*|system/(vip|console)|"
                            r"system/consensus/(id|leader|active|peers|state|failOverSafe|okToStop|okToDestroy))")
 # A rendering is limited to what its caller may get.
-ALLOWED = re.compile(r"GET (meta/)?machines(/[^/]+(/(params|actions).*)?)?|POST machines(/[^/]+/render)?|POST whoami")
+ALLOWED = re.compile(r"GET (meta/)?machines(/[^/]+(/(params|actions).*)?)?|POST machines(/[^/]+/render)?|POST whoami|POST inventory")
 
 
 def discovery(server):
