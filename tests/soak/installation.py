@@ -4,7 +4,8 @@
     installation.py DAEMON CLI CACHE [12|13] [BIOS|UEFI]
 
 CACHE keeps Debian's packages between runs. The guest has an empty disk and a second one with a swap partition, which must not change.
-It tries two network ports before its disk, its clock is two years behind, and it reaches the mirror only through a proxy.
+It tries two network ports before its disk, of which UEFI has only one connected. Its clock is two years behind, and it
+reaches the mirror only through a proxy.
 """
 import hashlib
 import json
@@ -61,7 +62,10 @@ class Guest:
                         "-accel", "tcg", "-device", "virtio-rng-pci", "-rtc", f"base={clock}",
                         "-uuid", SYSTEM_UUID, "-smbios", f"type=1,serial={SERIAL}"]
         for order, mac in enumerate((MAC, SECOND_MAC), 1):
-            sh(f"ip -n {switch} tuntap add guest{order} mode tap && ip -n {switch} link set guest{order} master brC up")
+            sh(f"ip -n {switch} tuntap add guest{order} mode tap")
+            # OVMF hangs before the kernel starts once Debian 12's iPXE has returned to it from two ports.
+            if firmware == "BIOS" or mac == MAC:
+                sh(f"ip -n {switch} link set guest{order} master brC up")
             self.command += ["-netdev", f"tap,id=lan{order},ifname=guest{order},script=no,downscript=no", "-device",
                              f"virtio-net-pci,netdev=lan{order},mac={mac},bootindex={order}" + (",romfile=" if firmware == "UEFI" else "")]
         for name, file, order in (("data", self.data, ""), ("system", self.system, ",bootindex=3")):
