@@ -90,14 +90,14 @@ def test_untrue_reports_are_found(holdfast_chaos, old, scenario, check):
 @pytest.mark.parametrize("old", ["0.5.0"], indirect=True)
 def test_links_of_an_older_member(place, old, cli):
     cluster = Cluster(place, extra=STEADY_ACTIVE)
-    cluster.nodes[2].daemon = old
-    asked = cluster.form().nodes[0]
+    cluster.nodes[0].daemon = old  # it cannot join a cluster that a newer release has founded
+    asked = cluster.form().nodes[1]
 
     def unknown_links():
         rows = re.findall(r"^ server-\d  .*", cli.run(asked, "console", "links", "--once")[1], re.M)
         return [row.count("up, loss unknown") for row in rows if "%" in row or "unknown" in row]
 
-    wait_for(lambda: unknown_links() == [0, 0, 2], 30, "measured links, except from the older member", step=0.5)
+    wait_for(lambda: unknown_links() == [2, 0, 0], 30, "measured links, except from the older member", step=0.5)
     expect("link-" not in cli.run(asked, "doctor")[1], "a link of the older member is blamed")
 
 
