@@ -109,6 +109,16 @@ def test_a_cancel_says_whether_it_came_in_time(site):
     assert "may still" in server.run("machines cancel-install NAME")
 
 
+def test_a_cancel_warns_of_tasks_before_the_installer(site):
+    for begun in (False, True):
+        server = Server(site)
+        site.change(server.path, Workflow=site.chain)
+        if begun:  # the community pack wipes the disks in such a task
+            server.change(Runnable=True)
+            server.start()
+        assert ("may have erased" in server.run("machines cancel-install NAME")) == begun
+
+
 def test_the_remaining_disk_is_not_guessed(site):
     server = Server(site)
     system = {"Name": "/dev/disk/by-id/system", "Bytes": 1 << 30, "HasData": False}

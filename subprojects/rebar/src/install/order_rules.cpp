@@ -106,6 +106,12 @@ public:
       return;
     if (by_user_ && is_installer(was_.boot_env) && !is_installer(is_.boot_env))
       warn_if_too_late();
+    else if (by_user_ && pending_.empty() &&
+             was_.current >= 0) // public workflows wipe before their installer
+      draft_.warn(
+          fmt::format("tasks before the installer have begun on {}, and may have erased its disk. See "
+                      "`holdfast jobs list Machine={} -F summary`",
+                      name(), json::text_at(after_, "Uuid")));
     if (!tracks_installations(view_))
       return warn_of_earlier_format();
     if (meta_value(after_, installed_key).empty())
