@@ -138,7 +138,7 @@ void forget_hardware(json::value& machine, json::allocator& memory) {
 }
 
 std::set<std::string> machines_reporting(const msg::object_view& view, const std::string& port) {
-  return machines_with_term(view, ports_key, port);
+  return keys_with_term(view, ports_key, port);
 }
 
 } // namespace holdfast::api

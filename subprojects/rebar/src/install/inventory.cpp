@@ -29,7 +29,7 @@ write_plan store_inventory(transaction_draft& draft, job_machine& machine) {
 std::string machine_of_server(const transaction_draft& draft, const identity& asker, const hardware& seen) {
   auto candidates = machines_with(draft.base(), {seen.ports.begin(), seen.ports.end()});
   if (!seen.system_uuid.empty())
-    candidates.merge(machines_with_term(draft.base(), system_uuid_key, seen.system_uuid));
+    candidates.merge(keys_with_term(draft.base(), system_uuid_key, seen.system_uuid));
   std::erase_if(candidates, [&](const std::string& key) {
     return !may_use_machine(asker, "whoami", key) ||
            !is_same_server(known_hardware(*job_machine(draft, key)), seen);

@@ -161,7 +161,7 @@ std::vector<provisioning_finding> stalled_machines(const msg::object_view& view,
 std::vector<provisioning_finding> held_installations(const msg::object_view& view) {
   constexpr std::size_t most_named = 20;
   std::vector<provisioning_finding> out;
-  for (const auto& key : machines_with_term(view, installation_key, "held")) {
+  for (const auto& key : keys_with_term(view, installation_key, "held")) {
     if (out.size() == most_named)
       break;
     const auto machine = projection::all_fields().parse(*view.get("machines", key));

@@ -102,8 +102,8 @@ std::vector<std::string> one_machine_per_pool(const msg::object_view& view,
   return keys;
 }
 
-std::set<std::string> machines_with_term(const msg::object_view& view, std::string_view name,
-                                         std::string_view text) {
+std::set<std::string> keys_with_term(const msg::object_view& view, std::string_view name,
+                                     std::string_view text) {
   std::set<std::string> keys;
   msg::work_meter::spend(64);
   term_range(name, text).each_key(view, "", [&keys](std::string_view key) {
@@ -117,7 +117,7 @@ std::set<std::string> machines_resembling(const msg::object_view& view, const js
                                           const std::set<std::string>& mac_addresses) {
   std::set<std::string> keys;
   const auto add = [&](std::string_view name, std::string_view text) {
-    keys.merge(machines_with_term(view, name, text));
+    keys.merge(keys_with_term(view, name, text));
   };
   add(unindexed_term, "");
   for (const auto& address : mac_addresses)

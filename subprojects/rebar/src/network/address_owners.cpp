@@ -27,17 +27,6 @@ std::set<std::string> matching_machines(const msg::object_view& view, std::set<s
   return keys;
 }
 
-std::set<std::string> keys_with_term(const msg::object_view& view, std::string_view name,
-                                     std::string_view text) {
-  std::set<std::string> keys;
-  msg::work_meter::spend(64);
-  term_range(name, text).each_key(view, "", [&keys](std::string_view key) {
-    keys.emplace(key);
-    return true;
-  });
-  return keys;
-}
-
 } // namespace
 
 address_set hardware_addresses(const json::value& machine) {

@@ -19,8 +19,8 @@ inline constexpr std::array<std::string_view, 2> indexed_machine_fields{"Pool", 
 [[nodiscard]] std::vector<std::string>
 one_machine_per_pool(const msg::object_view& view, const std::function<bool(std::string_view key)>& accept);
 
-[[nodiscard]] std::set<std::string> machines_with_term(const msg::object_view& view, std::string_view name,
-                                                       std::string_view text);
+[[nodiscard]] std::set<std::string> keys_with_term(const msg::object_view& view, std::string_view name,
+                                                   std::string_view text);
 
 /// Includes every machine that shares a MAC address, an ID or all of its memory IDs with the fingerprint.
 [[nodiscard]] std::set<std::string> machines_resembling(const msg::object_view& view,
