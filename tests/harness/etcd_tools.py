@@ -227,6 +227,13 @@ class Grpc:
     def get(self, key, **fields):
         return next((one.value for one in self.call("Range", key=key, **fields).kvs), None)
 
+    def compact(self, revision):
+        """The server compacts a large history by itself, and may have come first."""
+        try:
+            self.call("Compact", revision=revision)
+        except Refusal as error:
+            expect(error.text == COMPACTED, error)
+
     def header(self):
         return self.call("Range", key=b"any").header
 

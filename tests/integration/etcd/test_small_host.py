@@ -44,7 +44,7 @@ def test_range_beside_compaction(small):
     for name, end in ((b"other/", b'"count":"40"'), (b"big/", COMPACTED.encode())):
         reader = slow_range(small, client)
         put_values(client, 40, name, 1)
-        client.call("Compact", revision=client.put(b"last"))
+        client.compact(client.put(b"last"))
         wait_for(lambda: (state := small.client().call("GET", "etcd"))["Bytes"] < state["LiveBytes"] + 1000, 10, "the history to go")
         contains(reader.read(100 * MIB), end)
 

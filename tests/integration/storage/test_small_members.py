@@ -83,7 +83,7 @@ def overfill(cluster, count=125):
 
 def delete_all_but(client, kept):
     client.call("DeleteRange", key=b"big/%04d" % kept, range_end=b"big0")
-    client.call("Compact", revision=client.put(b"hot"))
+    client.compact(client.put(b"hot"))
 
 
 def test_history_survives_a_short_disk(place, stack, holdfast):
