@@ -3,10 +3,9 @@
 
     bench.py BUILD_FOLDER [--only NAME,…] [--quick] [--rounds N] [--seconds N] [--trials N] [--json FILE]
 
-Holdfast speaks HTTPS (and TLS between members), etcd plain HTTP through its gateway; both run on loopback with
-data on the same file system, and wrk drives both with the same script. In the sections from hot-key on, the generator
-in generator/ drives all, and the peers speak their own protocols over TLS. Prints a table of medians, ratios and
-spread; report.py writes the JSON of `--only manual` into docs/reference/performance.md. Needs: tools/deps.sh bench.
+All systems run on this machine, with their data on the same file system. The generator in generator/ drives each by its
+own protocol over TLS. Prints a table of medians, ratios and spread; report.py writes the JSON of `--only manual` into
+docs/reference/performance.md. Needs: tools/deps.sh bench.
 
 Sections:
 """
@@ -30,7 +29,7 @@ os.environ["HOLDFAST_SOAK"] = "1"  # the test harness then polls at full rate an
 from layout import manual_sections  # noqa: E402
 from lineup import FAILURES  # noqa: E402
 from peer_programs import VERSION_COMMANDS, optimization, peer_versions, use_etcd  # noqa: E402
-from sections import GENERATED, SECTIONS  # noqa: E402
+from sections import REMOVED, SECTIONS  # noqa: E402
 from systems import etcd_separates_ports  # noqa: E402
 from table import Table  # noqa: E402
 
@@ -43,6 +42,7 @@ class Bench:
         build = pathlib.Path(options.build).resolve()
         self.daemon = str(build if build.is_file() else build / "tools/holdfastd/holdfastd")
         self.baseline = options.baseline and str(pathlib.Path(options.baseline).resolve())
+        self.peers = peer_versions(self.baseline)
         self.table = Table()
 
     def folder(self):
@@ -79,10 +79,10 @@ def parse():
     parser.add_argument("build", help="a build folder, or a daemon")
     parser.add_argument("--only", default=",".join(SECTIONS), help="sections, separated by commas; or manual, for those that the manual shows")
     parser.add_argument("--quick", action="store_true", help="fewer and smaller; shows that everything runs")
-    parser.add_argument("--rounds", type=int, help="A/B pairs of each throughput row (3)")
+    parser.add_argument("--rounds", type=int, help="samples of each row, except with --trials (3)")
     parser.add_argument("--seconds", type=int, help="length of one load run (3)")
     parser.add_argument("--trials", type=int, default=20, help="failover trials a kind and system")
-    parser.add_argument("--baseline", metavar="HOLDFASTD", help="an earlier daemon, for console and the sections from hot-key on")
+    parser.add_argument("--baseline", metavar="HOLDFASTD", help="an earlier daemon, for the sections from kv to job-cost")
     parser.add_argument("--etcd", metavar="PROGRAM", help="the etcd of all sections, instead of the installed one")
     parser.add_argument("--etcd-benchmark", metavar="PROGRAM", type=os.path.abspath, help="etcd's tools/benchmark, for etcd-client")
     parser.add_argument("--objects", type=int, help="the most objects of objects and objects-etcd (1,000,000), and keys of etcd-port")
@@ -97,6 +97,8 @@ def parse():
     for option, path in (("--etcd", options.etcd), ("--etcd-benchmark", options.etcd_benchmark)):
         if path and not (os.path.isfile(path) and os.access(path, os.X_OK)):
             parser.error(f"{option}: {path} is not the path of a program")
+    if removed := [f"{name} (closest: {REMOVED[name]})" for name in options.only.split(",") if name in REMOVED]:
+        parser.error(f"removed section {', '.join(removed)}")
     unknown = set(options.only.split(",")) - set(SECTIONS)
     if unknown:
         parser.error(f"unknown section {', '.join(sorted(unknown))}; there are {', '.join(SECTIONS)}")
@@ -117,9 +119,9 @@ def check_needs(options, peers):
         print(text, file=sys.stderr)
     chosen = set(options.only.split(","))
     needed = ["keepalived"] if chosen & {"vip", "presets"} else []
-    # The rows of the excepted sections need no peer, or say what is missing.
+    # The other sections need no peer, or say what is missing.
     needed += ["etcd", "etcdctl"] if chosen & {"failover", "kv"} else []
-    needed += ["etcd", "etcdctl", "wrk"] if chosen - {"targets", *manual_sections(), *GENERATED} else []
+    needed += ["wrk"] if chosen & {"console", "recorder"} else []
     for program in needed:
         if shutil.which(program) is None:
             sys.exit(f"bench.py: {program} is missing; run tools/deps.sh bench")
@@ -134,14 +136,13 @@ def main():
     if options.etcd:
         use_etcd(options.etcd, work / "programs")
     bench, failed = Bench(options, work), []
-    peers = peer_versions(bench.baseline)
-    check_needs(options, peers)
+    check_needs(options, bench.peers)
     size = f"HOLDFAST_BENCH_GIB={gib} " if (gib := os.environ.get("HOLDFAST_BENCH_GIB")) else ""
     arguments = re.sub(r"--(etcd|etcd-benchmark|baseline)[ =]\S+", lambda found: f"--{found[1]} {found[1].upper()}",
                        re.sub(r" ?--json[ =]\S+", "", " ".join(sys.argv[2:])))  # the manual shows the command
     run = {"machine": machine(), "began": time.strftime("%Y-%m-%d %H:%M UTC", time.gmtime()),
            "command": (size + "tools/bench/bench.py BUILD " + arguments).strip(),
-           "peers": peers, "quick": options.quick, "optimization": optimization(pathlib.Path(options.build)),
+           "peers": bench.peers, "quick": options.quick, "optimization": optimization(pathlib.Path(options.build)),
            "version": subprocess.check_output([bench.daemon, "--version"], text=True).strip(),
            "rows": bench.table.rows, "skipped": bench.table.skipped, "failed": failed}
     began = time.monotonic()
@@ -154,9 +155,14 @@ def main():
         run["minutes"] = round((time.monotonic() - began) / 60, 1)
         if options.json:  # after each section: a run that is cut short keeps what it has
             pathlib.Path(options.json).write_text(json.dumps(run, indent=2))
-    missed = [row["name"] for row in bench.table.rows if row["met"] is False]
+    missed, parent = [], ""
+    for row in bench.table.rows:
+        indented = row["name"].startswith(" ")
+        parent = parent if indented else f"{row['section']}: {row['name']}"
+        if row["met"] is False:
+            missed.append(f"{parent}/{row['name'].strip()}" if indented else parent)
     print(f"\n{sum(row['met'] is True for row in bench.table.rows)} goals met, {len(missed)} missed"
-          + (": " + "; ".join(missed) if missed else ""))
+          + "".join(f"\n  {name}" for name in missed))
     sys.exit(1 if failed else 0)
 
 

@@ -1,4 +1,4 @@
-"""What people keep files with today: nginx, rsync, SeaweedFS, Syncthing, tusd; and a plain TLS stream as the floor.
+"""What people keep files with today: nginx, rsync, Syncthing; and a plain TLS stream as the floor.
 
 Most of them do not sync what they acknowledge, so the caller adds the time of sync_disk() on their side. None of them
 is allowed to report to anybody, or to look for others.
@@ -13,7 +13,7 @@ import socket
 import subprocess
 import sys
 
-from file_client import HERE, upload
+from file_client import HERE
 from peer_warnings import check_warnings
 from systems import TRANSPORT, free_port, wait_for
 
@@ -149,51 +149,6 @@ class Rsync(Peer):
         """Until it has what is in the folder, synced. `sender`: the words that run a command on the host that sends."""
         subprocess.run([*sender, "rsync", "-a", *options, f"{folder}/", f"rsync://{self.address}:{self.port}/files/"], check=True)
         sync_disk(self.root)
-
-
-class Seaweed(Peer):
-    """SeaweedFS: a master, three volume servers with three copies of everything, and its filer; plain HTTP."""
-
-    programs = ("weed",)
-    tls, method, folder = False, "PUT", "/"
-
-    def weed(self, role, port, *words):
-        self.run(port, "weed", role, f"-ip={self.address}", f"-port={port}", f"-port.grpc={free_port()}", *words)
-
-    def start(self):
-        port, calls = free_port(), free_port()
-        self.run(port, "weed", "master", f"-ip={self.address}", f"-port={port}", f"-port.grpc={calls}", "-mdir=.", "-peers=none",
-                 "-defaultReplication=002", "-telemetry=false")
-        master = f"-master={self.address}:{port}.{calls}"
-        self.volumes = [self.root / f"volume-{number}" for number in range(3)]
-        for folder in self.volumes:
-            folder.mkdir()
-            self.weed("volume", free_port(), f"-dir={folder}", master)
-        self.weed("filer", self.port, master)
-
-        def takes():
-            try:
-                return upload(self, "trial", 1 << 16)
-            except (AssertionError, *TRANSPORT):
-                return False
-        wait_for(takes, 60, "SeaweedFS to take files", step=0.2)
-
-    def least_held(self):
-        """Bytes in the volume server that has the fewest."""
-        return min(sum(file.stat().st_size for file in folder.glob("*.dat")) for folder in self.volumes)
-
-
-class Tusd(Peer):
-    """The reference server of resumable uploads, over HTTPS, on a local folder."""
-
-    programs = ("tusd", "openssl")
-    tls = True
-
-    def start(self):
-        if not (self.root / "cert").exists():
-            self.make_certificate()
-        self.run(self.port, "tusd", f"-host={self.address}", f"-port={self.port}", "-upload-dir=files", "-tls-certificate=cert",
-                 "-tls-key=key", "-tls-mode=tls13")
 
 
 class Syncthing(Peer):

@@ -13,6 +13,7 @@ DEFAULTS = {
     # watch (gRPC): every client watches one key, and a request is a put and its delivery to all of them
     "keys": 1000, "first": 1,  # bench-1, bench-2, …
     "value": 64,  # bytes
+    "batch": 1,  # create (gRPC): above 1, each key stands for a transaction of so many: bench-1-0, bench-1-1, …
     "connections": 64, "streams": 1,  # clients a connection: more than one with gRPC alone
     "rate": 0,  # requests a second; 0: closed loop
     "query": "",  # of Holdfast's list, instead of a get; {} stands for the key
@@ -30,15 +31,13 @@ def program():
     return PROGRAM
 
 
-def generate(system, cores=None, tolerated=(), **settings):
-    """One run against the member that serves writes, on these `cores`. Latencies in us, CPU in us a request; the rate
+def generate(system, passive=False, tolerated=(), **settings):
+    """One run against the member that serves writes, or a `passive` one. Latencies in us, CPU in us a request; the rate
     counts successes. More than 1 % of other statuses than the `tolerated` ones fail the run."""
     leader = system.leader()
-    pids = [leader.process.pid] + [pid for pid in system.pids() if pid != leader.process.pid]
-    settings = DEFAULTS | system.target(leader) | {"pids": " ".join(map(str, pids))} | settings
-    pinned = ["taskset", "-c", ",".join(map(str, cores))] if cores else []
-    done = subprocess.run([*pinned, program(), *(f"{name}={value}" for name, value in settings.items())],
-                          capture_output=True, text=True)
+    member = next(node for node in system.nodes if node is not leader) if passive else leader
+    settings = DEFAULTS | system.target(member) | {"pids": " ".join(map(str, system.pids()))} | settings
+    done = subprocess.run([program(), *(f"{name}={value}" for name, value in settings.items())], capture_output=True, text=True)
     assert done.returncode == 0, f"{settings['mode']}: {done.stderr.strip()}"
     result = json.loads(done.stdout)
     requests, (seconds, own, *members) = result["requests"], result["clocks"]
@@ -46,7 +45,7 @@ def generate(system, cores=None, tolerated=(), **settings):
     assert sum(count for status, count in refused.items() if status not in tolerated) * 100 <= requests, \
         f"{settings['mode']}: of {requests} requests, by status: {refused}"
     return result | {"rate": (requests - sum(refused.values())) / seconds, "refused": refused,
-                     "cpu_us": sum(members) * 1e6 / requests, "active_cpu_us": members[0] * 1e6 / requests,
+                     "cpu_us": sum(members) * 1e6 / requests,
                      "generator_us": own * 1e6 / requests, "generator_cores": own / seconds}
 
 

@@ -1,62 +1,10 @@
-"""Load and probes: wrk runs, a bare disk, and writers that notice when service is back."""
+"""Probes: a bare disk, and writers that notice when service is back."""
 import os
 import pathlib
-import statistics
-import subprocess
 import threading
 import time
 
-from systems import BASIC_AUTH, TRANSPORT, cpu_seconds
-
-HERE = pathlib.Path(__file__).resolve().parent
-
-
-def wrk_command(system, mode, connections, seconds, keys, value):
-    return ["wrk", "-t1", f"-c{connections}", f"-d{seconds}s", "--timeout", "10s", "-s", str(HERE / "wrk_load.lua"),
-            system.url(), "--", system.name, mode, str(keys), str(value), BASIC_AUTH]
-
-
-def wrk_result(out, what):
-    line = next(text for text in out.splitlines() if text.startswith("RESULT"))
-    requests, duration, errors, p50, p90, p99, top = map(int, line.split()[1:])
-    # A disk that others hold up for half a second makes a node refuse what it was asked in between; more than a few
-    # refusals are no throughput any more.
-    assert errors * 100 <= requests, f"{what}: {errors} of {requests} failed"
-    return {"rate": requests / (duration / 1e6), "p50_us": p50, "p90_us": p90, "p99_us": p99, "max_us": top,
-            "requests": requests, "errors": errors}
-
-
-def wrk(system, mode, connections, seconds, keys, value):
-    """One wrk run against the member that serves writes. Latencies in microseconds, CPU in us per request."""
-    pids = system.pids()
-    before = sum(cpu_seconds(pid) for pid in pids)
-    out = subprocess.run(wrk_command(system, mode, connections, seconds, keys, value),
-                         capture_output=True, text=True, check=True).stdout
-    used = sum(cpu_seconds(pid) for pid in pids) - before
-    result = wrk_result(out, f"{system.name}: {mode} with {connections} clients")
-    return result | {"cpu_us": used * 1e6 / max(result["requests"], 1)}
-
-
-def bare_disk(folder, seconds, record=256):
-    """Median of one write and fdatasync into a zero-filled file, alone on the disk: what no log can beat."""
-    path = pathlib.Path(folder) / "bare-disk"
-    block = b"x" * record
-    fd = os.open(path, os.O_RDWR | os.O_CREAT, 0o600)
-    try:
-        for _ in range(64):
-            os.write(fd, bytes(1 << 20))
-        os.fsync(fd)
-        taken, offset, end = [], 0, time.monotonic() + seconds
-        while time.monotonic() < end:
-            began = time.monotonic_ns()
-            os.pwrite(fd, block, offset)
-            os.fdatasync(fd)
-            taken.append((time.monotonic_ns() - began) / 1000)
-            offset = (offset + record) % (63 << 20)
-        return statistics.median(taken)
-    finally:
-        os.close(fd)
-        path.unlink()
+from systems import TRANSPORT
 
 
 def bare_syncs(folder, seconds, block=8 << 20):
@@ -107,17 +55,17 @@ class Probe:
     TIMEOUT = 0.1  # a request that hangs at who is gone must not blur the figure by more than that
     PAUSE = 0.003
 
-    def __init__(self, system, nodes):
+    def __init__(self, writer, nodes):
         self.acknowledged, self.failed = [], []  # (began, ended), monotonic seconds
         self.running = True
         self.changed = threading.Condition()
-        self.threads = [threading.Thread(target=self.run, args=(system, node, number), daemon=True)
+        self.threads = [threading.Thread(target=self.run, args=(writer, node, number), daemon=True)
                         for node in nodes for number in range(Probe.THREADS_A_NODE)]
         for thread in self.threads:
             thread.start()
 
-    def run(self, system, node, number):
-        put = system.writer(node, Probe.TIMEOUT)
+    def run(self, writer, node, number):
+        put = writer(node, Probe.TIMEOUT)
         count = 0
         while self.running:
             count += 1

@@ -10,8 +10,7 @@ import statistics
 import subprocess
 import time
 
-from load import wrk_command, wrk_result
-from systems import cpu_seconds
+from systems import BASIC_AUTH, HERE, cpu_seconds
 
 SLICE = 0.1  # seconds
 DRAIN = 0.015  # after a slice, for the requests that are under way
@@ -24,7 +23,8 @@ class SlicedLoad:
 
     def __init__(self, system, connections, keys, value):
         self.system = system
-        self.command = wrk_command(system, "put", connections, 86400, keys, value)
+        self.command = ["wrk", "-t1", f"-c{connections}", "-d86400s", "--timeout", "10s", "-s", str(HERE / "wrk_load.lua"),
+                        system.url(), "--", str(keys), str(value), BASIC_AUTH]
 
     def __enter__(self):
         self.process = subprocess.Popen(self.command, stdout=subprocess.PIPE, text=True)
@@ -39,7 +39,10 @@ class SlicedLoad:
             time.sleep(0.1)
         out = self.process.communicate()[0]
         if kind is None:
-            wrk_result(out, f"{self.system.name}: puts in slices")
+            requests, errors = map(int, out.partition("RESULT")[2].split())
+            # A disk that others hold up for half a second makes a node refuse what it was asked in between; more than a few
+            # refusals are no throughput any more.
+            assert errors * 100 <= requests, f"puts in slices: {errors} of {requests} failed"
 
     def counters(self):
         """Requests, seconds of the members' CPU, seconds. wrk tells nothing before its end, but writes once a request."""

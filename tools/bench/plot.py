@@ -7,7 +7,7 @@ GOOD, BAD, NEUTRAL, INK, FAINT = "#2e7d4f", "#b3452e", "#5b7ea6", "#222", "#ccc"
 
 
 def better_when_lower(row):
-    return row["goal"].startswith("<=") or row["unit"] in ("us", "ms", "MB", "s")
+    return row["goal"].startswith("<=") or row["unit"] in ("us", "ms", "ms/s", "MB", "B", "s")
 
 
 def advantage(row):
@@ -24,7 +24,7 @@ def goal_advantage(row):
 
 
 def svg(rows):
-    shown = [row for row in rows if row["ratio"] and row["peer_name"] == "etcd" and not row["name"].startswith("  ")]
+    shown = [row for row in rows if row["ratio"] and row["peer_name"].startswith("etcd") and not row["name"].startswith("  ")]
     span = max([2.0] + [abs(math.log2(value)) for row in shown
                         for value in (advantage(row), goal_advantage(row) or 1)]) * 1.05
     lowest = min([0.0] + [math.log2(advantage(row)) for row in shown])

@@ -242,12 +242,6 @@ class Etcd:
             return None
         return wait_for(look, 60, "an etcd leader")
 
-    def url(self):
-        return self.leader().url
-
-    def pids(self):
-        return [node.process.pid for node in self.nodes]
-
     def fill(self, count, size, prefix="bench-"):
         node = self.leader()
 

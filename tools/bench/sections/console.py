@@ -11,7 +11,7 @@ import time
 from unittest import mock
 
 from paired import SlicedLoad, add_rows, in_turns
-from systems import Holdfast, cpu_seconds, resident_mb
+from systems import Holdfast, cpu_seconds
 
 from console_tools import PATH
 from websocket_client import WebSocket
@@ -19,12 +19,11 @@ from websocket_client import WebSocket
 KEYS, VALUE, CLIENTS = 1000, 64, 64
 
 
-def idle_percent(systems, seconds):
-    """For each system, the part of a core that each member uses."""
-    before = [[cpu_seconds(pid) for pid in system.pids()] for system in systems]
+def idle_percent(system, seconds):
+    """The part of a core that each member uses."""
+    before = [cpu_seconds(pid) for pid in system.pids()]
     time.sleep(seconds)
-    return [[(cpu_seconds(pid) - was) / seconds * 100 for pid, was in zip(system.pids(), used)]
-            for system, used in zip(systems, before)]
+    return [(cpu_seconds(pid) - was) / seconds * 100 for pid, was in zip(system.pids(), before)]
 
 
 class Reader:
@@ -50,23 +49,15 @@ class Reader:
         self.socket.close()
 
 
-def idle_rows(bench, systems):
-    ours, seconds = systems[0], bench.options.seconds
-    time.sleep(2 if bench.options.quick else 15)  # until the allocator has returned what the enrolments freed
-    memory = [[resident_mb(pid) for pid in system.pids()] for system in systems]
-    bench.table.add("resident memory of an idle member", "MB", *memory, peer="before")
-    alone, watched = [], []
+def idle_row(bench, ours):
+    seconds, alone, watched = bench.options.seconds, [], []
     for _ in range(bench.options.rounds):
-        alone.append(idle_percent(systems, seconds))
+        time.sleep(2)  # until the members have stopped sampling for the last console
+        alone.append(idle_percent(ours, seconds))
         with Reader(ours.leader(), Do="watch", EveryMs=1000):
             time.sleep(0.5)
-            watched.append(idle_percent([ours], seconds))
-        time.sleep(2)  # until the members have stopped sampling for it
-
-    def members(rounds, system):
-        return [statistics.mean(member) for member in zip(*(each[system] for each in rounds))]
-    bench.table.add("CPU of an idle member, no console", "%", *(members(alone, n) for n in range(len(systems))), peer="before")
-    added = [one - other for one, other in zip(members(watched, 0), members(alone, 0))]
+            watched.append(idle_percent(ours, seconds))
+    added = [statistics.mean(one) - statistics.mean(other) for one, other in zip(zip(*watched), zip(*alone))]
     bench.table.add("CPU that one console at 1 s adds to a member", "%", added, goal=("worst", "<=", 1),
                     note="each: " + ", ".join(f"{part:.2f}" for part in added))
 
@@ -94,19 +85,15 @@ def recorder(bench):
 
 
 def console(bench):
-    """Memory and CPU of an idle member, also against an earlier build (--baseline); the cost of a console, and of a trace."""
-    systems = [Holdfast(bench.daemon, bench.work / "now", 3)]
-    if bench.baseline:
-        systems.append(Holdfast(bench.baseline, bench.work / "before", 3))
+    """The cost of a console to an idle member, and of a trace to puts."""
+    system = Holdfast(bench.daemon, bench.work, 3)
     seconds = 0 if bench.options.quick else 5 * bench.options.rounds * bench.options.seconds
     with contextlib.ExitStack() as stack:
-        for system in systems:
-            stack.callback(system.stop)
-            system.start()
-        idle_rows(bench, systems)
-        systems[0].fill(KEYS, VALUE)
-        active = systems[0].leader()
-        with SlicedLoad(systems[0], CLIENTS, KEYS, VALUE) as ours:
+        stack.callback(system.stop)
+        idle_row(bench, system.start())
+        system.fill(KEYS, VALUE)
+        active = system.leader()
+        with SlicedLoad(system, CLIENTS, KEYS, VALUE) as ours:
             def untraced():
                 time.sleep(0.1)  # the handshakes of a console that opens or closes are not what a trace costs
                 return ours.slice()

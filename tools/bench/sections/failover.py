@@ -94,7 +94,7 @@ def one_trial(system, trial):
     # catching up: the trial begins in a healthy cluster.
     time.sleep(1.5)
     nodes = system.nodes if trial is trial_planned else [node for node in system.nodes if node is not active]
-    probe = Probe(system, nodes)
+    probe = Probe(system.writer, nodes)
     try:
         if trial is trial_planned:
             probe.first_after(time.monotonic())

@@ -1,14 +1,12 @@
 """Files on three members of one machine, with no limit on their links; and what they cost other writes."""
 import concurrent.futures
-import contextlib
 import os
-import time
 
-from file_client import BLOCK, Member, download, since, sized, upload, upload_many
-from file_peers import Nginx, Seaweed, sync_disk
+from file_client import BLOCK, Member, download, sized, upload, upload_many
+from file_peers import Nginx, sync_disk
 from file_rig import (Writes, add_last_byte, in_tree, largest_size, members, quiet_p99, rest, three_readers, timed_uploads,
                       usual_size)
-from load import wrk
+from generated_load import generate
 from systems import resident_mb
 
 NO_LIMIT = "no limit"
@@ -16,13 +14,12 @@ CORES_FOR_THREE = 6  # three clients and three members, each with a core
 
 
 def files(bench):
-    """Files on three members: uploads, downloads, small ones, other writes meanwhile; beside SeaweedFS and nginx."""
+    """Files on three members: uploads, downloads, small ones, other writes meanwhile; beside nginx."""
     size = usual_size(bench)
     with members(bench, "ours") as ours:
         ours.fill(1000, 64)
-        with Seaweed(bench.work / "weed") if Seaweed.installed() else contextlib.nullcontext() as weed:
-            uploads(bench, ours, weed, size)
-            small_files(bench, ours, weed)
+        uploads(bench, ours, size)
+        small_files(bench, ours)
         downloads(bench, ours, f"{size}-0", size)
         from_three(bench, ours, f"{size}-0", size)
     with members(bench, "beside") as ours:  # new ones: small files are synced half a minute later, which others would feel
@@ -30,44 +27,24 @@ def files(bench):
         other_writes(bench, ours, size)
 
 
-def upload_to_seaweed(weed, name, size):
-    """Milliseconds until its bytes are as safe as ours."""
-    before, began = weed.least_held(), time.monotonic()
-    upload(weed, name, size)
-    sync_disk(weed.root)
-    taken = since(began)
-    assert weed.least_held() >= before + size, "SeaweedFS keeps fewer than three whole copies"
-    return taken
-
-
-def uploads(bench, ours, weed, size):
-    theirs = []
-
-    def peer(name):
-        if weed:
-            theirs.append(upload_to_seaweed(weed, name, size))
-    taken, ends = timed_uploads(ours, size, bench.options.rounds, peer)
-    bench.table.add(f"upload of {sized(size)} until safe", "ms", taken, theirs, ("ratio", "<=", 1) if weed else "",
-                    peer="SeaweedFS, three copies")
+def uploads(bench, ours, size):
+    taken, ends = timed_uploads(ours, size, bench.options.rounds)
+    bench.table.add(f"upload of {sized(size)} until safe", "ms", taken)
     add_last_byte(bench, size, NO_LIMIT, ends)
     smaller = (10 if bench.options.quick else 100) * 10**6
     add_last_byte(bench, smaller, NO_LIMIT, timed_uploads(ours, smaller, bench.options.rounds)[1])
 
 
-def small_files(bench, ours, weed):
-    """All different; beside plain puts of objects of that size, and a filer that syncs nothing."""
-    count, rates, puts, theirs = 2000 if bench.options.quick else 10_000, [], [], []
+def small_files(bench, ours):
+    """All different; beside plain puts of objects of that size."""
+    count, rates, puts = 2000 if bench.options.quick else 10_000, [], []
     for number in range(bench.options.rounds):
         rates.append(upload_many(Member(ours.leader()), f"small-{number}", count, 4096))
         rest(ours, f"small-{number}/{(count - 1) // 1000}/{count - 1}")
-        puts.append(wrk(ours, "put", 64, bench.options.seconds, 1000, 4096)["rate"])
-        if weed:
-            theirs.append(upload_many(weed, f"small-{number}", count, 4096))
+        puts.append(generate(ours, seconds=bench.options.seconds, value=4096)["rate"])
         sync_disk(bench.work)
     shown = f"{count} files of 4 KiB, 64 clients"
     bench.table.add(shown, "/s", rates, puts, ("ratio", ">=", 0.25), peer="puts of objects")
-    if weed:
-        bench.table.add(shown, "/s", rates, theirs, ("ratio", ">=", 1), peer="SeaweedFS's filer")
 
 
 def downloads(bench, ours, name, size):

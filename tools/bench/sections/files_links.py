@@ -5,7 +5,7 @@ import time
 
 from file_client import BLOCK, Member, since, sized, upload
 from file_peers import Nginx, PlainStream, Rsync, sync_disk
-from file_rig import Writes, add_last_byte, is_root, largest_size, members, quiet_p99, three_readers, timed_uploads, usual_size
+from file_rig import Writes, add_last_byte, is_root, members, quiet_p99, three_readers, timed_uploads, usual_size
 from netns import Hosts
 
 GIGABIT = "1 Gbit/s"
@@ -69,17 +69,6 @@ def from_three(bench, ours, name, size):
     """Each member gives out its own copy over its own link."""
     spread, one = three_readers(ours, name, size, bench.options.rounds)
     bench.table.add(f"three downloads from three members, {GIGABIT}", "MB/s", spread, one, ("ratio", ">=", 2), peer="from one")
-
-
-def files_links_large(bench):
-    """The largest file on links of 1 Gbit/s, once: the answer follows the last byte."""
-    if not is_root():
-        return
-    size = largest_size(bench)
-    with gigabit_hosts() as hosts, members(bench, "ours", hosts=hosts) as ours:
-        taken, end = upload(Member(ours.leader()), "largest", size)
-    bench.table.add(f"upload of {sized(size)}, {GIGABIT}", "MB/s", [size / 1000 / taken])
-    add_last_byte(bench, size, GIGABIT, [end])
 
 
 def terms(ours):

@@ -87,7 +87,7 @@ def job_cost(bench: Any) -> None:
     """Agents' jobs per second, and log bytes and CPU per job, with and without 29 KB of params."""
     count = 96 if bench.options.quick else 960
     daemons = {label: daemon for label, daemon in ((OURS, bench.daemon), (BEFORE, bench.baseline)) if daemon}
-    for size, params, goal in (("29 KB", {"inventory": INVENTORY, "rack": 1}, ("ratio", ">=", 3)), ("small", {"rack": 1}, "")):
+    for size, params in (("29 KB", {"inventory": INVENTORY, "rack": 1}), ("small", {"rack": 1})):
         runs: dict[str, list[dict[str, float]]] = {label: [] for label in daemons}
         for number in range(bench.options.rounds):
             for label in list(daemons)[::-1 if number % 2 else 1]:
@@ -96,5 +96,5 @@ def job_cost(bench: Any) -> None:
         note = "generator: " + " | ".join(f"{max(cores):.2f} cores" for cores in column(runs, "cores").values())
         for name, unit, field in (("jobs", "/s", "rate"), ("log per job", "bytes", "bytes"), ("CPU per job", "ms", "cpu")):
             samples = column(runs, field)
-            bench.table.add(f"{size} machines: {name}", unit, samples[OURS], samples.get(BEFORE), goal, BEFORE, note)
-            goal = note = ""
+            bench.table.add(f"{size} machines: {name}", unit, samples[OURS], samples.get(BEFORE), peer=BEFORE, note=note)
+            note = ""

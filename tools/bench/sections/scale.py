@@ -1,11 +1,10 @@
-"""How the cost of a request grows: with fewer keys, more objects, more members and longer links."""
+"""How the cost of a request grows: with fewer keys and more objects."""
 import json
 import operator
 import time
 
 from generated_load import create, generate
 from lineup import Lineup, column, combined
-from slow_link import SlowLinks
 from systems import resident_mb
 from tls_peers import GrpcEtcd
 
@@ -99,37 +98,3 @@ def objects_etcd(bench):
         lineup.each(lambda system: create(system, count, value=OBJECT if system.name == "etcd" else DESCRIPTION))
         added = combined(lambda full, none: (full - none) * (1 << 20) / count, settled_mb(bench, lineup), empty)
         lineup.row(f"resident memory per object, of {count}", "B", added)
-
-
-def members(bench):
-    """Puts of 64 clients to 3, 5 and 7 members, and what each further follower costs the active one."""
-    cpu = {}
-    for count in (3, 5, 7):
-        with Lineup(bench, count) as lineup:
-            lineup.fill(KEYS)
-            runs, = lineup.in_turns(lineup.load())
-            cpu[count] = column(runs, "active_cpu_us")
-            lineup.load_row(f"put, 64 clients, {count} members", "/s", runs, "rate")
-            lineup.row("  CPU a put, the active", "us", cpu[count])
-            lineup.row("  CPU a put, all members", "us", column(runs, "cpu_us"))
-    lineup.row("CPU a put of the active, a further follower", "us", combined(lambda seven, three: (seven - three) / 4, cpu[7], cpu[3]),
-               "", "from 3 to 7 members")
-
-
-def links(bench):
-    """Three members whose round trips take 1, 10 and 50 ms: linearizable reads, and 64 writers of one key."""
-    with SlowLinks() as slow, Lineup(bench, 3, slow.put_between) as lineup:
-        lineup.fill(KEYS)
-        for ms in (50,) if bench.options.quick else (1, 10, 50):
-            slow.round_trip = ms / 1000
-            seconds = bench.options.seconds * (1 if ms == 50 else 1 / 3)
-            one, eight = lineup.in_turns(*(lineup.load(mode="get", connections=count, seconds=seconds) for count in (1, 8)))
-            lineup.row(f"{ms} ms: linearizable get, 1 client, p50", "us", column(one, "p50_us"))
-            lineup.row("  8 clients, p50", "us", column(eight, "p50_us"))
-            lineup.row("  8 clients, p99", "us", column(eight, "p99_us"))
-            # Clients that ask when they are answered fall into step with the rounds; those of an open loop do not.
-            spread, = lineup.in_turns(lineup.load(mode="get", rate=200, seconds=seconds))
-            lineup.row("  200 a second at even distances, p99", "us", column(spread, "p99_us"))
-        hot = {label: [run] for label, run in lineup.each(lineup.load(keys=1, tolerated=[CONFLICT])).items()}
-        lineup.row("  put, 64 clients, 1 key", "/s", column(hot, "rate"))
-        lineup.row("  answered 409", "", conflicts(hot), ("worst", "<=", 0))

@@ -5,8 +5,9 @@ import os
 import threading
 import time
 
+from generated_load import create
 from load import bare_syncs
-from systems import wait_for
+from systems import Holdfast, wait_for
 from table import percentile
 
 BLOCK = 64 * 1024
@@ -115,3 +116,13 @@ def snapshot_cost(bench, node):
     alone, beside = bare_syncs(bench.work, 3)
     bench.table.add("  a bare write + fdatasync beside an unpaced writer, longest", "ms", [max(beside)], [max(alone)],
                     peer="alone")
+
+
+def snapshot(bench):
+    """The longest write and the p99 while one node writes a snapshot of 100,000 objects of 1 KB, against those in quiet."""
+    system = Holdfast(bench.daemon, bench.work)
+    try:
+        create(system.start(), 10_000 if bench.options.quick else 100_000, value=1024)
+        snapshot_cost(bench, system.nodes[0])
+    finally:
+        system.stop()

@@ -99,7 +99,7 @@ def compare(bench, name, trial, trials, goal):
 
 
 def switch_gap(system):
-    probe = Probe(system, system.nodes)
+    probe = Probe(system.writer, system.nodes)
     try:
         probe.first_after(time.monotonic())
         began = time.monotonic()
@@ -112,7 +112,7 @@ def switch_gap(system):
 
 def promotion(system):
     system.kill_active()
-    probe = Probe(system, system.nodes[1:])
+    probe = Probe(system.writer, system.nodes[1:])
     try:
         began = time.monotonic()
         system.promote()
