@@ -1,4 +1,4 @@
-"""A minimal gRPC client for rows that count only the server's CPU time. It ignores response headers, so it needs no HPACK decoder."""
+"""A minimal gRPC client for rows in which the client's speed does not count. It ignores response headers, so it needs no HPACK decoder."""
 import collections
 import socket
 import struct
@@ -49,10 +49,10 @@ def literal(text: str) -> bytes:
 class Channel:
     """One TLS connection. It has no flow control, so it may send 64 KiB of messages in all and receive 1 GiB."""
 
-    def __init__(self, target: dict[str, Any]) -> None:
+    def __init__(self, target: dict[str, Any], timeout: float = 120) -> None:
         context = client_context()
         context.set_alpn_protocols(["h2"])
-        self.socket = context.wrap_socket(socket.create_connection((target["address"], target["port"]), timeout=120))
+        self.socket = context.wrap_socket(socket.create_connection((target["address"], target["port"]), timeout=timeout))
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.reader = self.socket.makefile("rb")
         self.target = target

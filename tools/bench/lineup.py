@@ -40,9 +40,8 @@ class Lineup(contextlib.ExitStack):
         except FAILURES as error:
             if label == OURS:
                 raise
+            self.remove(label)
             self.absent[label] = " ".join(str(error).split())[:200] or type(error).__name__
-            if label in self.systems:
-                self.systems.pop(label).stop()
 
     def add(self, label, make, prepare=None):
         """make(folder) gives a system that is not started yet."""
@@ -52,6 +51,16 @@ class Lineup(contextlib.ExitStack):
             if prepare:
                 prepare(system)
             system.start()
+
+    def remove(self, label):
+        """It takes no part in further rows."""
+        self.absent.pop(label, None)
+        if label in self.systems:
+            self.systems.pop(label).stop()
+
+    def against_baseline(self, release, ratio):
+        """The goal for a cost that was to fall to `ratio` times that of `release`. Against later ones it must not rise."""
+        return "ratio", "<=", ratio if self.bench.peers.get(BEFORE) == release else 1.05
 
     def each(self, work, backwards=False):
         """{label: work(system)}"""

@@ -1,4 +1,4 @@
-"""The peers of the generator, each over TLS and by its own protocol: etcd, NATS JetStream and Redis, on loopback."""
+"""The peers of the generator, each over TLS and by its own protocol: etcd, NATS JetStream, Redis and a bare server, on loopback."""
 import json
 import re
 import shutil
@@ -6,6 +6,7 @@ import socket
 import subprocess
 import urllib.request
 
+import generated_load
 from peer_warnings import check_warnings
 from systems import TRANSPORT, etcd_production_options, free_port, wait_for
 
@@ -20,7 +21,15 @@ class Member:
     def __init__(self, root, number):
         self.name, self.root = f"m{number}", root / f"m{number}"
         self.port, self.peer, self.monitor = free_port(), free_port(), free_port()
-        self.wrapper, self.process = (), None
+        self.command, self.process = [], None
+
+    def start(self, wait=False):
+        with open(self.root.with_suffix(".log"), "ab") as log:
+            self.process = subprocess.Popen(self.command, stdout=log, stderr=log)
+
+    def kill(self):
+        self.process.kill()
+        self.process.wait()
 
     def page(self, path):
         try:
@@ -32,7 +41,7 @@ class Member:
 
 
 class Peer:
-    """What the three share. Each has `name`, `protocol`, command(member) and find_leader()."""
+    """What all share. Each has `name`, `protocol` and command(member); a cluster also has find_leader()."""
 
     def __init__(self, root, count, program):
         assert shutil.which(program), f"{program} is not installed; run tools/deps.sh bench"
@@ -46,9 +55,8 @@ class Peer:
                        check=True, capture_output=True)
         for node in self.nodes:
             node.root.mkdir()
-            with open(node.root.with_suffix(".log"), "wb") as log:
-                node.process = subprocess.Popen([*node.wrapper, self.program, *map(str, self.command(node))],
-                                                stdout=log, stderr=log)
+            node.command = [self.program, *map(str, self.command(node))]
+            node.start()
         self.leader()
         for node in self.nodes:
             check_warnings(self.program, node.root.with_suffix(".log").read_text(errors="replace"))
@@ -56,8 +64,7 @@ class Peer:
     def stop(self):
         for node in self.nodes:
             if node.process:
-                node.process.kill()
-                node.process.wait()
+                node.kill()
 
     def leader(self):
         def look():
@@ -66,6 +73,10 @@ class Peer:
                     f"{self.program} has ended: {node.root.with_suffix('.log').read_text(errors='replace')[-150:]}"
             return self.find_leader()
         return wait_for(look, 60, f"{self.program} to serve", step=0.1)
+
+    def find_leader(self):
+        with socket.socket() as probe:
+            return self.nodes[0] if probe.connect_ex((HOST, self.nodes[0].port)) == 0 else None
 
     def pids(self):
         return [node.process.pid for node in self.nodes]
@@ -123,9 +134,17 @@ class Redis(Peer):
                 "--tls-key-file", self.key, "--tls-auth-clients", "no", "--dir", node.root, "--save", "",
                 "--appendonly", "yes", "--appendfsync", "always", "--auto-aof-rewrite-percentage", 0]
 
-    def find_leader(self):
-        with socket.socket() as probe:
-            return self.nodes[0] if probe.connect_ex((HOST, self.nodes[0].port)) == 0 else None
+
+class BareServer(Peer):
+    """The generator's own server, which gives every request the same response: the floor for CPU per request."""
+
+    name, protocol = "bare TLS server", "kv"
+
+    def __init__(self, root):
+        super().__init__(root, 1, str(generated_load.program()))
+
+    def command(self, node):
+        return ["mode=serve", f"address={HOST}", f"port={node.port}", f"certificate={self.certificate}", f"key={self.key}"]
 
 
 class Nats(Peer):

@@ -1,7 +1,8 @@
 // Calls of etcd over HTTP/2 by nghttp2. A message of gRPC is a byte 0, its length in 4 bytes (big-endian) and its
 // protobuf. PutRequest and RangeRequest have the key as field 1, PutRequest the value as field 2. Answers are not
 // decoded, as those of Holdfast are not: the trailer grpc-status tells how the call ended. A WatchRequest has
-// a WatchCreateRequest as field 1, and that has the key as field 1.
+// a WatchCreateRequest as field 1, and that has the key as field 1. A TxnRequest has its operations as
+// field 2, and each of them a PutRequest as field 2.
 #include "protocol.hpp"
 
 #include <nghttp2/nghttp2.h>
@@ -24,7 +25,17 @@ void append_bytes_field(std::string& out, unsigned number, std::string_view byte
 }
 
 /// Returns the path of the method.
-std::string_view append_request(std::string& out, const request& one) {
+std::string_view append_request(std::string& out, const request& one, std::size_t batch) {
+  if (one.what == operation::create && batch > 1) {
+    for (std::size_t number = 0; number < batch; ++number) {
+      std::string put, step;
+      append_bytes_field(put, 1, std::string(one.key) + "-" + std::to_string(number));
+      append_bytes_field(put, 2, one.value);
+      append_bytes_field(step, 2, put);
+      append_bytes_field(out, 2, step);
+    }
+    return "/etcdserverpb.KV/Txn";
+  }
   if (one.what == operation::watch) {
     std::string create;
     append_bytes_field(create, 1, one.key);
@@ -55,7 +66,7 @@ ssize_t checked(ssize_t result) {
 
 class grpc final : public protocol {
 public:
-  explicit grpc(std::string token) : token_(std::move(token)) {
+  grpc(std::string token, std::size_t batch) : token_(std::move(token)), batch_(batch) {
     nghttp2_session_callbacks* callbacks = nullptr;
     checked(nghttp2_session_callbacks_new(&callbacks));
     nghttp2_session_callbacks_set_on_header_callback(callbacks, on_header);
@@ -75,7 +86,7 @@ public:
     made.watches = one.what == operation::watch;
     made.result = {one.client, 500};
     made.unsent.assign(5, '\0');
-    const auto path = append_request(made.unsent, one);
+    const auto path = append_request(made.unsent, one, batch_);
     for (std::size_t at = 4, size = made.unsent.size() - 5; at > 0; --at, size >>= 8U)
       made.unsent[at] = static_cast<char>(size);
     const std::array headers{header(":method", "POST"),
@@ -165,6 +176,7 @@ private:
   }
 
   std::string token_;
+  std::size_t batch_;
   std::map<std::size_t, call> calls_; ///< by client
   std::vector<answer>* answers_ = nullptr;
   std::unique_ptr<nghttp2_session, decltype(&nghttp2_session_del)> session_{nullptr, nghttp2_session_del};
@@ -172,8 +184,8 @@ private:
 
 } // namespace
 
-std::unique_ptr<protocol> make_grpc(std::string token) {
-  return std::make_unique<grpc>(std::move(token));
+std::unique_ptr<protocol> make_grpc(std::string token, std::size_t batch) {
+  return std::make_unique<grpc>(std::move(token), batch);
 }
 
 } // namespace holdfast::bench

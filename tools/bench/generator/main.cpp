@@ -4,7 +4,8 @@
 //
 // With rate=0 each client asks again when it is answered (closed loop). Else requests are due at even distances, whatever
 // the server does, and their time counts from when they were due (open loop). Connections are made, and used once, before
-// the clock starts. Prints one line of JSON; exit 1 with the reason on stderr.
+// the clock starts. Prints one line of JSON; exit 1 with the reason on stderr. With mode=serve it is the bare server instead.
+#include "bare_server.hpp"
 #include "protocol.hpp"
 #include "tls_connection.hpp"
 #include "watchers.hpp"
@@ -61,7 +62,7 @@ public:
     const auto& kind = given.at("protocol");
     std::size_t unused = 0; // clients at the front of idle_
     for (auto number = part; number < std::stoul(given.at("connections")); number += parts) {
-      auto speech = kind == "grpc"    ? make_grpc(given.at("token"))
+      auto speech = kind == "grpc"    ? make_grpc(given.at("token"), std::stoul(given.at("batch")))
                     : kind == "kv"    ? make_keys(given.at("authorization"))
                     : kind == "redis" ? make_redis()
                     : kind == "nats"  ? make_nats("inbox." + std::to_string(random_()))
@@ -271,6 +272,9 @@ int main(int argc, char** argv) try {
   holdfast::bench::settings given;
   for (const std::string& word : std::vector<std::string>(argv + 1, argv + argc))
     given[word.substr(0, word.find('='))] = word.substr(word.find('=') + 1);
+  if (given.at("mode") == "serve")
+    holdfast::bench::serve_bare(given.at("address"), static_cast<std::uint16_t>(std::stoul(given.at("port"))),
+                                given.at("certificate"), given.at("key"));
   holdfast::bench::generate(given);
   return 0;
 } catch (const std::exception& error) {

@@ -42,8 +42,9 @@ public:
 /// Holdfast's keys.
 [[nodiscard]] std::unique_ptr<protocol> make_keys(std::string authorization);
 
-/// Put, linearizable Range and Watch of etcd. An empty `token` is not sent.
-[[nodiscard]] std::unique_ptr<protocol> make_grpc(std::string token);
+/// Put, linearizable Range and Watch of etcd. An empty `token` is not sent. With a `batch` above 1, a
+/// create is a transaction that puts so many keys: KEY-0, KEY-1, …
+[[nodiscard]] std::unique_ptr<protocol> make_grpc(std::string token, std::size_t batch = 1);
 
 /// SET of Redis; it reads nothing.
 [[nodiscard]] std::unique_ptr<protocol> make_redis();

@@ -14,9 +14,11 @@ from sections.files_many import files_many
 from sections.fleet import fleet
 from sections.growth import data_growth
 from sections.harm import harm, harm_light
+from sections.idle import idle
 from sections.job_cost import job_cost
 from sections.key_watch import key_watch
 from sections.long_links import long_links, narrow_links
+from sections.million_keys import million_keys
 from sections.peers import grpc_three, nats, redis
 from sections.presets import lan_load, presets
 from sections.recovery import recovery
@@ -38,7 +40,7 @@ SECTIONS = {"failover": failover, "vip": vip, "snapshot": snapshot, "catch-up": 
             "data-growth": data_growth, "long-links": long_links, "narrow-links": narrow_links,
             "presets": presets, "large-entries": large_entries,
             # From here to job-cost, the sections measure the daemon of --baseline too.
-            "kv": kv, "hot-key": hot_key, "polls": polls, "watchers": watchers,
+            "kv": kv, "idle": idle, "million-keys": million_keys, "hot-key": hot_key, "polls": polls, "watchers": watchers,
             "objects": objects, "objects-etcd": objects_etcd, "grpc-three": grpc_three, "nats": nats, "redis": redis,
             "harm": harm, "harm-light": harm_light, "etcd-port": etcd_port, "etcd-client": etcd_client, "etcd-scale": etcd_scale,
             "fairness": fairness, "job-cost": job_cost,
@@ -46,5 +48,5 @@ SECTIONS = {"failover": failover, "vip": vip, "snapshot": snapshot, "catch-up": 
 # Sections of earlier releases, each with the one that is closest to it.
 REMOVED = {"single": "grpc-three", "three": "grpc-three", "grpc": "grpc-three", "members": "grpc-three", "open-loop": "fairness",
            "list": "fleet", "watch": "watchers", "memory": "objects-etcd", "keys": "objects", "growth": "data-growth",
-           "restart": "snapshot", "open-snapshot": "snapshot", "links": "long-links", "cores": "etcd-scale",
+           "restart": "million-keys", "open-snapshot": "snapshot", "links": "long-links", "cores": "etcd-scale",
            "files-links-large": "files-links", "files-resume": "files", "files-standby": "files-join"}

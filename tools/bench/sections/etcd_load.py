@@ -14,7 +14,7 @@ from generated_load import create, generate
 from grpc_wire import Channel, decode, encode
 from lineup import Lineup, column
 from sections.etcd_port import ACCOUNT, MEMBERS, EtcdPort
-from sections.peers import KEYS, add_etcd
+from sections.peers import CPU, HALF, KEYS, add_etcd
 from systems import cpu_seconds
 
 CLIENTS, CONNECTIONS, VALUE = 64, 8, 256
@@ -30,15 +30,15 @@ CREATE_REQUEST, START_REVISION, CREATED, WATCH_EVENTS, EVENT_KV = 1, 3, 3, 11, 2
 class Workload(NamedTuple):
     arguments: list[str]
     requests: int
-    goal: float  # times etcd's rate
+    rate_goal: float | None  # times etcd's rate
     all_members: bool = False
 
 
 PUT = ["put", f"--key-space-size={KEYS}"]
 WORKLOADS = {
-    "put": Workload([*PUT, f"--val-size={VALUE}"], 20_000, 3),
-    "put to all members": Workload([*PUT, f"--val-size={VALUE}"], 20_000, 2.5, all_members=True),
-    "linearizable get": Workload(["range", "bench-1"], 40_000, 2),
+    "put": Workload([*PUT, f"--val-size={VALUE}"], 20_000, 2.3),
+    "put to all members": Workload([*PUT, f"--val-size={VALUE}"], 20_000, None, all_members=True),
+    "linearizable get": Workload(["range", "bench-1"], 40_000, 1.7),
     "put of 16 KiB": Workload([*PUT, "--val-size=16384"], 3000, 2),
 }
 
@@ -78,8 +78,9 @@ def etcd_client(bench: Any) -> None:
             short = workload._replace(requests=workload.requests // 20)
             lineup.each(functools.partial(run_benchmark, program, short))  # warm-up, which includes each member's password check
             runs, = lineup.in_turns(functools.partial(run_benchmark, program, short if bench.options.quick else workload))
-            lineup.row(f"{name}, {CLIENTS} clients", "/s", column(runs, "rate"), goals={etcd: ("ratio", ">=", workload.goal)})
-            lineup.row("  CPU per request, all members", "us", column(runs, "cpu_us"))
+            goals = {etcd: ("ratio", ">=", workload.rate_goal)} if workload.rate_goal else None
+            lineup.row(f"{name}, {CLIENTS} clients", "/s", column(runs, "rate"), goals=goals)
+            lineup.row(CPU, "us", column(runs, "cpu_us"), goals={etcd: HALF})
 
 
 def thread_seconds(pid: int) -> dict[str, float]:

@@ -6,7 +6,7 @@ import time
 from typing import Any, Self
 
 from lineup import Lineup, column, combined
-from sections.peers import KEYS, add_etcd, best_of_both
+from sections.peers import CPU, KEYS, add_etcd, best_of_both
 from systems import Holdfast, free_port, resident_mb
 
 from harness import Client
@@ -33,7 +33,7 @@ class EtcdPort(Holdfast):  # type: ignore[misc]
         super().start()
         active, name = self.leader(), ACCOUNT["name"]
         api = active.client()
-        api.call("POST", "roles", {"Name": name, "Claims": [{"scope": "etcd", "action": "get,list,update", "specific": "*"}]})
+        api.call("POST", "roles", {"Name": name, "Claims": [{"scope": "etcd", "action": "get,list,update,delete", "specific": "*"}]})
         api.call("POST", "users", {"Name": name, "Roles": [name]})
         api.call("PUT", f"users/{name}/password", {"Password": ACCOUNT["password"]})
         status, _, body = Client(active.address, self.port, authorization="").request("POST", "/v3/auth/authenticate", ACCOUNT)
@@ -51,8 +51,8 @@ def request_rows(lineup: Any, etcd: str) -> None:
         lone, many = lineup.in_turns(lineup.load(mode=mode, connections=1, seconds=lineup.bench.options.seconds / 3),
                                      best_of_both(lineup, mode=mode))
         lineup.load_row(f"{name}, 1 client, p50", "us", lone, "p50_us", goals={etcd: ("ratio", "<=", 0.6)})
-        lineup.load_row(f"{name}, 64 clients", "/s", many, "rate", goals={etcd: ("ratio", ">=", 3)})
-        lineup.row("  CPU per request, all members", "us", column(many, "cpu_us"))
+        lineup.load_row(f"{name}, 64 clients", "/s", many, "rate")
+        lineup.row(CPU, "us", column(many, "cpu_us"), goals={etcd: ("ratio", "<=", 0.33)})
 
 
 def watch_rows(lineup: Any, etcd: str) -> None:

@@ -9,10 +9,13 @@ import sys
 import time
 from typing import Any
 
-from lineup import Lineup, column
-from sections.peers import KEYS, add_etcd, best_of_both
+from lineup import BEFORE, Lineup, column
+from sections.peers import CPU, HALF, KEYS, add_etcd, best_of_both, use_keys
+from tls_peers import BareServer
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
+REQUESTS = {"put": "key put", "get": "linearizable key get"}
+PASSIVE_GOALS = {"put": 0.8, "get": 0.9}  # times etcd's CPU per request through a follower
 
 
 def cli_of(bench: Any) -> str:
@@ -48,14 +51,23 @@ def hand_off_ms(system: Any, cli: str) -> float:
 
 
 def kv(bench: Any) -> None:
-    """Keys of three members beside etcd over gRPC, and lock hand-off beside etcdctl."""
-    with Lineup(bench, 3, prepare=lambda system: setattr(system, "protocol", "kv")) as lineup:
+    """Keys of three members beside etcd over gRPC and a bare TLS server, also through a passive member; lock hand-off."""
+    with Lineup(bench, 3, prepare=use_keys) as lineup:
         etcd = add_etcd(lineup)
+        lineup.add(BareServer.name, BareServer)
         lineup.fill(KEYS)
-        for mode, name in (("put", "key put"), ("get", "linearizable key get")):
+        for mode, name in REQUESTS.items():
             runs, = lineup.in_turns(best_of_both(lineup, mode=mode))
-            lineup.load_row(f"{name}, 64 clients", "/s", runs, "rate", goals={etcd: ("ratio", ">=", 4)})
-            lineup.row("  CPU per request, all members", "us", column(runs, "cpu_us"))
+            lineup.load_row(f"{name}, 64 clients", "/s", runs, "rate")
+            goals = {etcd: HALF, BEFORE: lineup.against_baseline("0.5.0", 0.85) if mode == "get" else ""}
+            lineup.row(CPU, "us", column(runs, "cpu_us"), goals=goals)
+        lineup.remove(BareServer.name)
+        for mode, name in REQUESTS.items():
+            lineup.each(lineup.load(mode=mode, passive=True, seconds=1))  # that member connects to the active one on demand
+            runs, = lineup.in_turns(best_of_both(lineup, mode=mode, passive=True))
+            lineup.load_row(f"{name}, passive member, 64 clients", "/s", runs, "rate")
+            lineup.row(CPU, "us", column(runs, "cpu_us"), goals={etcd: ("ratio", "<=", PASSIVE_GOALS[mode])})
+            lineup.row(f"{CPU}, 64 connections each", "us", column(runs, "cpu_us_of_64"))
         gaps, = lineup.in_turns(lambda system: hand_off_ms(system, cli_of(bench)))
         lineup.row("lock hand-off to one waiter", "ms", gaps, goals={etcd: ("ratio", "<=", 1)})
 
