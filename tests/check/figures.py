@@ -18,7 +18,7 @@ from layout import TABLES, ZEROS, figures, manual_sections  # noqa: E402
 from peer_programs import VERSION_COMMANDS  # noqa: E402
 from peer_warnings import check_warnings, warnings_in  # noqa: E402
 from report import BLOCK, DOCUMENTS, Json, Report, Unfit, Update  # noqa: E402
-from sections import SECTIONS  # noqa: E402
+from sections import REMOVED, SECTIONS  # noqa: E402
 from sections.targets import add_figures  # noqa: E402
 from table import Table  # noqa: E402
 from timing import figure  # noqa: E402
@@ -68,6 +68,7 @@ def table_rows(document: str) -> list[list[str]]:
 page, readme = (path.read_text() for path in DOCUMENTS)
 shown = manual_sections()
 assert shown <= set(SECTIONS), shown - set(SECTIONS)
+assert set(REMOVED.values()) <= set(SECTIONS) - set(REMOVED) == set(SECTIONS), "a removed section exists, or points to none"
 assert sorted(BLOCK.findall(page)) == sorted(["setup", *TABLES]), "a table has no place on the page, or two"
 in_tables = figures()
 for cell in (cell for row in TABLES["headline"].rows for cell in row if not isinstance(cell, str)):
@@ -97,8 +98,9 @@ for label, *cells in table_rows(ranged):
     assert all(re.fullmatch(r"|unbounded|[\d.]+×|.*\d \S* ?\[[\d.]+–[\d.]+\].*", cell) for cell in cells), f"{label} lacks a range: {cells}"
 assert [row[0] for row in table_rows(ranged)] == [row[0] for row in table_rows(filled)], "the rows depend on who wins"
 assert "| Lock hand-off | 8.00 ms | etcd 8.8: 4.00 ms | 2.00× |" in Report([sampled], set()).filled(readme), "the README has only medians"
-partly = Update([run_of({"kv"}, factors=(0.75, 1, 1.25))], page).filled(page)
+partly = Update([run_of({"kv", "redis"}, factors=(0.75, 1, 1.25))], page).filled(page)
 assert "| Lock hand-off | 1.00 ms [0.75–1.25]<sup>" in partly and partly.count("Brackets") == updated.count("Brackets") == 1, partly
+assert "| Measurement | Holdfast | Peer |" in partly, "figures of two releases stand under the name of one"
 for label, *cells in table_rows(page) + table_rows(readme):
     assert all(re.search(r"^$|^unbounded$|\d", cell) for cell in cells), f"{label} refers to a figure instead of giving it: {cells}"
 settings = page.partition("## Peer settings")[2].partition("\n## ")[0]

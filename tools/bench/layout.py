@@ -45,9 +45,13 @@ def distant(label: str, name: str) -> Row:
     return [label, Figure("long-links", name)]
 
 
-def key_requests(verb: str) -> Row:
-    return ["Keys, 64 connections, against etcd", "",
-            *(Figure("kv", name, "etcd*") for name in (f"{verb}, 64 clients", f"{verb}, 64 clients/{CPU}"))]
+def key_requests(verb: str) -> list[Row]:
+    active, passive = f"{verb}, 64 clients", f"{verb}, passive member, 64 clients"
+    return [["Keys, 64 connections, against etcd", "", *(Figure("kv", name, "etcd*") for name in (active, f"{active}/{CPU}"))],
+            ["Keys through a passive member, 64 connections, against an etcd follower", "",
+             *(Figure("kv", name, "etcd*") for name in (passive, f"{passive}/{CPU}"))],
+            ["The same, with 64 connections for etcd too", "", "", Figure("kv", f"{passive}/{CPU}, 64 connections each", "etcd*", RATIO)],
+            ["Bare TLS server, 64 connections", "", "", Figure("kv", f"{active}/{CPU}", "bare TLS server", THEIRS)]]
 
 
 def etcd_client(label: str, verb: str) -> Row:
@@ -95,12 +99,15 @@ def pairs(label: str, name: str, tls: bool = True) -> Row:
 UPLOAD, JOIN = "upload of 1 GiB until durable, 1 Gbit/s", "a new member has *"
 DOWNLOADS, WATCHED = "three downloads from three members, 1 Gbit/s", "put until 1,000 watchers have it, p50"
 PARTITION = "partition, until the next write"
+RESTART, WORST_RESTART = "restart, CPU, 1,000,000 keys", "worst restart, CPU, 1,000,000 keys"
 PRESETS = ("lan", "default", "wan")
 
 TABLES = {
     "headline": Table(["Measurement", "{holdfast}", "Peer", "Ratio"], [
         headline("Key puts, 64 connections", "kv", "key put, 64 clients", "etcd*", "{etcd}, 1 or 64 connections"),
         headline("Linearizable key gets, 64 connections", "kv", "linearizable key get, 64 clients", "etcd*", "{etcd}, 1 or 64 connections"),
+        headline("The same through a passive member", "kv", "linearizable key get, passive member, 64 clients", "etcd*",
+                 "{etcd}, a follower"),
         headline("Failover after `kill -9`", "failover", KILLED, "etcd", "{etcd}, defaults"),
         headline("The same, equal election timeouts", "failover", KILLED, EQUAL, "{etcd}"),
         headline("Virtual IP failover, partition", "vip", PARTITION, DEFAULTS, "{keepalived}, defaults"),
@@ -109,23 +116,38 @@ TABLES = {
                  f"{{keepalived}}, {advert_ms('lan')} ms adverts"),
         headline("Service takeover, partition", "services", "service takeover after a partition", "Pacemaker", "{Pacemaker}, defaults"),
         headline("Lock hand-off", "kv", "lock hand-off to one waiter", "etcd*", "{etcd}"),
-        headline("Validated object puts, one node, 64 connections", "redis", "put, 64 clients, 1 member(s)", "Redis*", "{Redis}, `SET`"),
+        headline("Key puts, one node, 64 connections", "redis", "put, 64 clients, 1 member(s)", "Redis*", "{Redis}, `SET`"),
         headline("Durable 1 GiB upload", "files-links", UPLOAD, "one TLS*", "one TLS stream")]),
     "puts": Table(["Puts", "Latency (µs)", "Per second", "CPU (µs)"], [
         requests("Objects, 64 connections, against etcd", "grpc-three", "put"),
-        key_requests("key put"),
+        *key_requests("key put"),
         requests("etcd port, 1 or 64 connections, against etcd", "etcd-port", "put", suffix=""),
         requests("Objects, 64 connections, against NATS", "nats", "put", "NATS*"),
-        requests("Objects, 64 connections, against Redis `SET`", "redis", "put", "Redis*", ", 1 member(s)")]),
+        requests("Keys, 64 connections, against Redis `SET`", "redis", "put", "Redis*", ", 1 member(s)")]),
     "gets": Table(["Linearizable gets", "Latency (µs)", "Per second", "CPU (µs)"], [
         requests("Objects, 64 connections, against etcd", "grpc-three", "linearizable get"),
-        key_requests("linearizable key get"),
+        *key_requests("linearizable key get"),
         requests("etcd port, 1 or 64 connections, against etcd", "etcd-port", "linearizable get", suffix="")]),
     "etcd": Table(["Measurement", "Holdfast", "etcd"], [
         compared("etcd port: a put reaches 1,000 watchers (µs)", "etcd-port", WATCHED),
         compared("CPU for that put (µs)", "etcd-port", f"{WATCHED}/CPU per put, all members"),
         compared("Memory per etcd key, of {match} (bytes)", "etcd-port", "resident memory per key, of *"),
         compared("Memory per object, of {match} (bytes)", "objects-etcd", "resident memory per object, of *")]),
+    "idle": Table(["Idle", "Holdfast", "etcd"], [
+        compared("CPU of the leader (ms/s)", "idle", "idle leader, CPU"),
+        compared("CPU of a follower (ms/s)", "idle", "idle follower, CPU"),
+        compared("Resident memory of a member (MiB)", "idle", "idle member, resident memory")]),
+    "million-keys": Table(["After the keys were written once", "Holdfast", "etcd"], [
+        compared("Failover after `kill -9` (ms)", "million-keys", "failover after SIGKILL, 1,000,000 keys"),
+        compared("Restart (s)", "million-keys", f"{RESTART}/elapsed"),
+        compared("CPU for that restart (s)", "million-keys", RESTART),
+        compared("Resident memory after it (MiB)", "million-keys", f"{RESTART}/resident memory")]),
+    "worst-restart": Table(["Just before a compaction", "Holdfast"], [
+        alone("Restart (s)", "million-keys", f"{WORST_RESTART}/elapsed"),
+        alone("CPU for that restart (s)", "million-keys", WORST_RESTART),
+        alone("Snapshot (MiB)", "million-keys", f"{WORST_RESTART}/snapshot"),
+        alone("Log (MiB)", "million-keys", f"{WORST_RESTART}/log"),
+        alone("Bytes written to disk per byte of log", "million-keys", f"{WORST_RESTART}/bytes to disk per byte of log")]),
     "etcd-client": Table(["etcd's client, against etcd", "Per second", "CPU (µs)"], [
         etcd_client("Puts", "put"),
         etcd_client("Puts to all members", "put to all members"),

@@ -180,7 +180,9 @@ class Update(Report):
                 if matches(str(row[0]).format(match="*"), old[0]):
                     return old
             raise Unfit(f"neither a run nor the document has the row '{row[0]}'")
-        return markdown([text.format(holdfast=old_head[1]) for text in table.head], [updated(row) for row in table.rows])
+        same_release = all(old_head[1].endswith(" " + run["version"].split()[1]) for run in self.runs)
+        head = [text.format(holdfast=old_head[1] if same_release else "Holdfast") for text in table.head]
+        return markdown(head, [updated(row) for row in table.rows])
 
     def setup(self, present: list[str]) -> list[str]:
         def described(run: Json) -> str:
