@@ -22,6 +22,7 @@ KEYS, QUICK_KEYS, VALUE = 1_000_000, 20_000, 256
 BATCH = 125  # keys per transaction; etcd allows 128
 SLICE, QUICK_SLICE = 250, 40  # transactions between two compactions of the history
 NEARLY = 0.95  # of the log's length at the last compaction
+HISTORY_SECONDS = 3  # until the daemon has deleted discarded history, which adds to the log
 MIB = 1 << 20  # also the step in which a log file grows
 PUT_VALUE, COMPACT_REVISION = 2, 1  # field numbers
 
@@ -105,8 +106,9 @@ class Log:
         return int((self.node.wal / f"log.{generation}").stat().st_size)
 
     def disk_bytes(self) -> int:
+        """What it passed to write calls, which it does not use for sockets. write_bytes would count a large page for each small write."""
         counters = pathlib.Path(f"/proc/{self.node.process.pid}/io").read_text()
-        return int(re.findall(r"^write_bytes: (\d+)", counters, re.M)[0])
+        return int(re.findall(r"^wchar: (\d+)", counters, re.M)[0])
 
     def await_snapshots(self) -> None:
         def written() -> bool:
@@ -126,9 +128,12 @@ class Log:
         generation = self.generation()
         while self.generation() == generation:
             missing = size - self.size(generation)
-            if missing <= 0:
+            if missing > 0:
+                self.rewrite(1 + missing // (2 * BATCH * VALUE))  # a key takes less than twice its value, so this stays below the size
+                continue
+            time.sleep(HISTORY_SECONDS)
+            if self.generation() == generation:
                 return True
-            self.rewrite(1 + missing // (2 * BATCH * VALUE))  # a key takes less than twice its value, so this stays below the size
         self.await_snapshots()
         return False
 
@@ -142,7 +147,7 @@ def lengthen_log(keys: int, system: Any) -> dict[str, float]:
     log_before, disk_before = log.size(observed), log.disk_bytes()
     log.grow()
     amplification = (log.disk_bytes() - disk_before) / (log.size(observed) + log.size(observed + 1) - log_before)
-    for _ in range(3):
+    for _ in range(5):  # the limit varies with the history that a snapshot happens to hold
         if log.grow(int(NEARLY * log.size(log.generation() - 1)) - MIB):
             generation = log.generation()
             return {"generation": generation, "log": log.size(generation) / MIB, "amplification": amplification,
