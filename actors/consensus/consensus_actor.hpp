@@ -215,7 +215,6 @@ private:
   bool flush_pending_ = false;
   held_entries held_entries_;
   proposal_indexes proposal_indexes_;
-  msg::byte_buffer encoded_; ///< keeps its memory from one small proposal to the next
   raft::index_t found_last_; ///< end of the log when this life began
   commit_news commit_news_;
   bool news_pending_ = false;

@@ -126,7 +126,7 @@ std::optional<std::string_view> rpc::take_message() {
   return std::nullopt;
 }
 
-boost::asio::awaitable<std::string> rpc::sole_message() {
+boost::asio::awaitable<msg::shared_text> rpc::sole_message() {
   const auto deadline = runtime::clock::now() + std::chrono::seconds(input_share_ ? 60 : 10);
   for (;;) {
     const auto seen = version();
@@ -140,10 +140,10 @@ boost::asio::awaitable<std::string> rpc::sole_message() {
       continue;
     }
     if (const auto message = take_message()) {
-      std::string out(*message);
+      const auto begin = static_cast<std::size_t>(message->data() - input_.data());
+      const auto whole = std::make_shared<const std::string>(std::exchange(input_, {}));
       input_ended_ = true;
-      std::string().swap(input_);
-      co_return out;
+      co_return msg::shared_text(std::string_view(*whole).substr(begin, message->size()), whole);
     }
     if (input_ended_ && headers.how == encoding::json)
       co_return "{}";

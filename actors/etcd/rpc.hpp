@@ -79,7 +79,7 @@ public:
   /// The next message, if all of it has arrived. Valid until the next wait. Throws status.
   [[nodiscard]] std::optional<std::string_view> take_message();
   /// The only message of a unary call. Later input is ignored. Throws status.
-  boost::asio::awaitable<std::string> sole_message();
+  boost::asio::awaitable<msg::shared_text> sole_message();
   [[nodiscard]] bool input_is_over() const { return input_ended_ && input_.empty(); }
   /// `memory` is held until the bytes have been sent.
   void send(std::string bytes, share memory = {});

@@ -36,7 +36,7 @@ private:
   runtime::task serve(rpc_ptr call);
   runtime::task await_service(rpc& call);
   boost::asio::awaitable<account_ptr> log_in(rpc& call);
-  boost::asio::awaitable<call_ptr> parse(const rpc_ptr& call, std::string bytes);
+  boost::asio::awaitable<call_ptr> parse(const rpc_ptr& call, msg::shared_text bytes);
   runtime::task serve_keyspace(const rpc_ptr& call);
   runtime::task serve_read(const rpc_ptr& call, const pb::Request& request, request_class kind);
   runtime::task serve_keep_alive(const rpc_ptr& call);

@@ -108,7 +108,7 @@ awaitable<account_ptr> server::log_in(rpc& call) {
   co_return shared_.accounts.identify(*state, call.credentials);
 }
 
-awaitable<call_ptr> server::parse(const rpc_ptr& call, std::string bytes) {
+awaitable<call_ptr> server::parse(const rpc_ptr& call, msg::shared_text bytes) {
   auto queued = shared_.make_call(call, call->headers.how);
   auto& request = *queued->call.mutable_request();
   auto& target = *pb::Request::GetReflection()->MutableMessage(

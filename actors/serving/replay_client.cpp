@@ -1,7 +1,6 @@
 #include "actors/serving/replay_client.hpp"
 
 #include "actors/serving/serving_role.hpp"
-#include "store/transaction_codec.hpp"
 
 namespace holdfast::api {
 
@@ -33,7 +32,6 @@ awaitable<msg::read_result> replay_client::read(msg::consistency how) {
 }
 
 awaitable<msg::write_result> replay_client::write(msg::transaction_ptr tx) {
-  msg::encode_ahead(*tx);
   auto asked =
       co_await ask_.ask_as(fast_path_sender, replay_, write_limit, msg::write_atom::value, std::move(tx));
   if (asked)

@@ -38,7 +38,7 @@ pref_map decode(const request_context& ctx, std::string_view body) {
 msg::transaction with_default_grants(const msg::view_ptr& view, const identity& asker, const msg::transaction& tx) {
   transaction_draft draft(view);
   for (const auto& change : tx.mutations)
-    draft.put(change.prefix, change.key, change.json.value());
+    draft.put(change.prefix, change.key, std::string(change.json.value()));
   for (const auto& relied : tx.preconditions)
     draft.expect_unchanged(relied.prefix, relied.key);
   follow_defaults(draft, &asker, true);

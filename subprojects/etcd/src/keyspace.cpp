@@ -92,8 +92,12 @@ void keyspace::scan_layers(std::size_t layers, table which, std::string_view fro
 }
 
 void keyspace::put(table which, std::string_view key, std::string_view record) {
-  msg::work_meter::spend(record.size() / 16);
-  change(which, key, {record, {}});
+  put(which, key, msg::object_ref(record, msg::revision{}));
+}
+
+void keyspace::put(table which, std::string_view key, msg::object_ref record) {
+  msg::work_meter::spend(record->json.size() / 16);
+  change(which, key, std::move(record));
 }
 
 void keyspace::erase(table which, std::string_view key) {
@@ -144,10 +148,14 @@ msg::transaction keyspace::to_transaction() const {
       {state, std::string(head_key),
        head_revision_.value == 0 ? msg::expectation::absent : msg::expectation::revision, head_revision_});
   out.mutations.reserve(undo_.size() + 1);
+  const auto records = std::make_shared<std::vector<msg::object_ref>>(); // owns the values of the mutations
+  records->reserve(undo_.size());
   for (std::size_t which = 0; which < changes_.size(); ++which) {
-    for (const auto& [key, record] : changes_.at(which))
-      out.mutations.push_back({std::string(table_prefixes.at(which)), key,
-                               record ? std::optional<std::string>(record->json) : std::nullopt});
+    for (const auto& [key, record] : changes_.at(which)) {
+      out.mutations.push_back({std::string(table_prefixes.at(which)), key, std::nullopt});
+      if (record)
+        out.mutations.back().json.emplace(records->emplace_back(record)->json, records);
+    }
   }
   if (deletions_only) // deleting a key only adds records, and the store would not take that for a deletion
     out.mutations.push_back({state, std::string(head_key), std::nullopt});

@@ -63,7 +63,7 @@ position decode_position(std::string_view bytes) {
           static_cast<std::uint32_t>(read_big_endian(bytes.substr(8, 4)))};
 }
 
-std::string encode_version(const key_version& version) {
+msg::object_ref encode_version(const key_version& version) {
   msg::byte_buffer bytes;
   bytes.reserve(usual_header_bytes);
   write_varints(bytes, version.previous.revision, version.previous.ordinal, version.create_revision,
@@ -71,7 +71,7 @@ std::string encode_version(const key_version& version) {
   msg::wire_writer out(bytes);
   out.zigzag(version.lease);
   out.text(version.name);
-  return text_of(bytes, version.value);
+  return {text_of(bytes), version.value, msg::revision{}};
 }
 
 key_version decode_version(position at, msg::object_ref record) {

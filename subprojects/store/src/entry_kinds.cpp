@@ -76,10 +76,11 @@ void encode(const activation& act, byte_buffer& out) {
   w.u64(act.epoch);
 }
 
-decoded_entry decode_entry(std::uint8_t kind, byte_view payload, const transaction_limits& limits) {
+decoded_entry decode_entry(std::uint8_t kind, byte_view payload, const transaction_limits& limits,
+                           const std::shared_ptr<const void>& owner) {
   const auto known = static_cast<entry_kind>(kind);
   if (known == entry_kind::command) {
-    auto decoded = decode_transaction(payload, limits);
+    auto decoded = decode_transaction(payload, limits, owner);
     return {.error = decoded.error, .unknown_kind = false, .command = std::move(decoded.tx)};
   }
   if (kind < static_cast<std::uint8_t>(entry_kind::command) ||

@@ -8,7 +8,7 @@ namespace holdfast::replay {
 void large_entry::apply() noexcept {
   try {
     if (!decoded) {
-      auto read = msg::decode_transaction(msg::as_bytes(*payload));
+      auto read = msg::decode_transaction(msg::as_bytes(*payload), {}, payload);
       error = read.error;
       if (error != msg::codec_error::none)
         return;

@@ -34,7 +34,7 @@ codec_error check_deltas(const transaction& tx, const transaction_limits& limits
     if (m.delta.empty())
       continue;
     const auto size = delta_result_size(m.delta);
-    if (!size || m.json != "" || m.prefix.starts_with('_'))
+    if (!size || !m.json || !m.json->empty() || m.prefix.starts_with('_'))
       return codec_error::malformed;
     total += *size;
     if (std::max(*size, m.delta.size()) > limits.json || total > limits.total)
@@ -59,10 +59,19 @@ codec_error check_parts(const transaction& tx, const transaction_limits& limits)
   return check_deltas(tx, limits);
 }
 
-/// `write_json` writes an object as wire_writer::text does.
-template <class WriteJson>
-void write(const transaction& tx, byte_buffer& out, const WriteJson& write_json) {
-  wire_writer w{out};
+/// Values go straight to `append`. The fields between them pass through a small buffer.
+template <class Append>
+void write(const transaction& tx, const Append& append) {
+  constexpr std::size_t usual_fields = 256;
+  byte_buffer fields;
+  wire_writer w{fields};
+  w.reserve(usual_fields);
+  const auto write_value = [&](std::string_view value) {
+    w.varint(value.size());
+    append(fields);
+    fields.clear();
+    append(as_bytes(value));
+  };
   w.u8(format_version);
   w.text(tx.idempotency_key);
   w.text(tx.principal);
@@ -81,24 +90,43 @@ void write(const transaction& tx, byte_buffer& out, const WriteJson& write_json)
     w.text(m.key);
     w.u8(!m.delta.empty() ? what_delta : m.json ? what_put : what_delete);
     if (m.json)
-      write_json(w, m.delta.empty() ? *m.json : m.delta);
+      write_value(m.delta.empty() ? std::string_view(*m.json) : m.delta);
   }
   if (!tx.idempotency_key.empty()) {
     w.u16(tx.answer.status);
-    w.text(tx.answer.body);
+    write_value(tx.answer.body);
   }
+  append(fields);
 }
 
-/// An upper bound of the encoding's size, so that the buffer grows once.
+/// An upper bound of the encoding's size, so that the buffer grows once. It is close, because the log keeps that buffer.
 std::size_t size_bound(const transaction& tx) {
-  constexpr std::size_t fixed = 128;
-  constexpr std::size_t per_operation = 48;
+  constexpr std::size_t fixed = 32;
+  constexpr std::size_t per_operation = 16;
   std::size_t sum = fixed + tx.idempotency_key.size() + tx.principal.size() + tx.answer.body.size();
   for (const auto& p : tx.preconditions)
     sum += per_operation + p.prefix.size() + p.key.size();
   for (const auto& m : tx.mutations)
     sum += per_operation + m.prefix.size() + m.key.size() + (m.json ? m.json->size() : 0) + m.delta.size();
   return sum;
+}
+
+template <class Buffer>
+codec_error encode_into(const transaction& tx, Buffer& out, const transaction_limits& limits) {
+  if (const auto error = check(tx, limits); error != codec_error::none)
+    return error;
+  const std::size_t start = out.size();
+  out.reserve(std::max(out.capacity(), start + size_bound(tx)));
+  write(tx, [&out](byte_view bytes) {
+    if constexpr (std::is_same_v<Buffer, std::string>)
+      out.append(reinterpret_cast<const char*>(bytes.data()), bytes.size());
+    else
+      out.insert(out.end(), bytes.begin(), bytes.end());
+  });
+  if (out.size() - start <= limits.total)
+    return codec_error::none;
+  out.resize(start);
+  return codec_error::over_limit;
 }
 
 std::string name(wire_reader& r, std::size_t limit) {
@@ -123,13 +151,14 @@ precondition read_precondition(wire_reader& r, const transaction_limits& limits)
   return p;
 }
 
-mutation read_mutation(wire_reader& r, const transaction_limits& limits) {
+mutation read_mutation(wire_reader& r, const transaction_limits& limits, const std::shared_ptr<const void>& owner) {
   mutation m;
   m.prefix = name(r, limits.prefix);
   m.key = name(r, key_limit(m.prefix, limits));
   const std::uint8_t what = r.u8();
   if (what == what_put) {
-    m.json = std::string{r.text(limits.json)};
+    const auto value = r.text(limits.json);
+    m.json = owner ? shared_text(value, owner) : shared_text(std::string(value));
   } else if (what == what_delta) {
     m.json.emplace();
     m.delta = name(r, limits.json);
@@ -194,40 +223,15 @@ codec_error check(const transaction& tx, const transaction_limits& limits) {
 }
 
 codec_error encode(const transaction& tx, byte_buffer& out, const transaction_limits& limits) {
-  if (const auto error = check(tx, limits); error != codec_error::none)
-    return error;
-  const std::size_t start = out.size();
-  out.reserve(std::max(out.capacity(), start + size_bound(tx)));
-  write(tx, out, [](wire_writer& w, std::string_view json) { w.text(json); });
-  if (out.size() - start <= limits.total)
-    return codec_error::none;
-  out.resize(start);
-  return codec_error::over_limit;
+  return encode_into(tx, out, limits);
 }
 
-void encode_ahead(const transaction& tx) {
-  constexpr std::size_t large = std::size_t{64} << 10U;
-  const auto bound = size_bound(tx);
-  if (bound < large || bound > transaction_limits{}.total || tx.encoding.bytes ||
-      check(tx) != codec_error::none)
-    return;
-  std::string all;
-  all.reserve(bound);
-  byte_buffer fields; // between two objects, which go straight into `all`
-  const auto take_fields = [&] {
-    all.append(reinterpret_cast<const char*>(fields.data()), fields.size());
-    fields.clear();
-  };
-  write(tx, fields, [&](wire_writer& w, std::string_view json) {
-    w.varint(json.size());
-    take_fields();
-    all.append(json);
-  });
-  take_fields();
-  tx.encoding.bytes = std::make_shared<const std::string>(std::move(all));
+codec_error encode(const transaction& tx, std::string& out, const transaction_limits& limits) {
+  return encode_into(tx, out, limits);
 }
 
-decoded_transaction decode_transaction(byte_view in, const transaction_limits& limits) {
+decoded_transaction decode_transaction(byte_view in, const transaction_limits& limits,
+                                       const std::shared_ptr<const void>& owner) {
   decoded_transaction result;
   if (in.size() > limits.total)
     return {codec_error::over_limit, {}};
@@ -246,7 +250,7 @@ decoded_transaction decode_transaction(byte_view in, const transaction_limits& l
   const std::size_t mutations = read_count(r, limits);
   tx.mutations.reserve(mutations);
   for (std::size_t i = 0; i < mutations && r.ok(); ++i)
-    tx.mutations.push_back(read_mutation(r, limits));
+    tx.mutations.push_back(read_mutation(r, limits, owner));
   if (!tx.idempotency_key.empty()) {
     tx.answer.status = r.u16();
     tx.answer.body = r.text(limits.answer);

@@ -273,7 +273,7 @@ TEST_CASE(
     const auto key = "t" + std::to_string(n);
     many.mutations.push_back(
         {"tenants", key, R"({"Name":")" + key + R"(","X":")" + std::string(4'000, 'x') + "\"}"});
-    whole += (whole.empty() ? "[" : ",") + *many.mutations.back().json;
+    whole += (whole.empty() ? "[" : ",") + std::string(*many.mutations.back().json);
   }
   whole += "]";
   w.storage.apply(many);

@@ -130,17 +130,26 @@ TEST_CASE(
   CHECK_THROWS_AS(by_copy.adopt(std::move(outdated)), std::logic_error);
 }
 
-TEST_CASE("a large transaction that is encoded ahead has the same bytes, and a copy of it has none") {
-  const auto large = group_with_large_entries::pack(std::string(100, '1'));
-  large->idempotency_key = "key";
-  large->answer = {200, "answer"};
-  large->mutations.push_back({"things", "gone", std::nullopt});
-  msg::encode_ahead(*large);
+TEST_CASE("copies of a transaction share its values, and decoded values are views of their entry") {
+  msg::transaction sent;
+  sent.mutations = {{"things", "large", std::string(16384, '1')}, {"things", "gone", std::nullopt}};
+  sent.idempotency_key = "key";
+  sent.answer = {200, "answer"};
+  CHECK(msg::transaction(sent).mutations[0].json->data() == sent.mutations[0].json->data());
+
+  auto entry = std::make_shared<std::string>();
   msg::byte_buffer plain;
-  REQUIRE(encode(*large, plain) == msg::codec_error::none);
-  REQUIRE(large->encoding.bytes);
-  CHECK(std::ranges::equal(msg::as_bytes(*large->encoding.bytes), plain));
-  CHECK_FALSE(msg::transaction(*large).encoding.bytes);
+  REQUIRE(encode(sent, *entry) == msg::codec_error::none);
+  REQUIRE(encode(sent, plain) == msg::codec_error::none);
+  CHECK(std::ranges::equal(msg::as_bytes(*entry), plain));
+
+  const auto decoded = msg::decode_transaction(msg::as_bytes(*entry), {}, entry).tx;
+  const void* in_entry = entry->data() + entry->find("1111");
+  const std::weak_ptr<std::string> buffer = std::exchange(entry, nullptr);
+  REQUIRE_FALSE(buffer.expired());
+  CHECK(static_cast<const void*>(decoded.mutations[0].json->data()) == in_entry);
+  CHECK(decoded.mutations[0].json == sent.mutations[0].json);
+  CHECK(decoded.answer.body == "answer");
 }
 
 TEST_CASE_FIXTURE(group_with_large_entries,

@@ -50,7 +50,7 @@ struct tree_store {
     if (out.status == msg::write_status::applied) {
       change([&](written_view& to, std::uint64_t index) {
         for (const auto& one : tx.mutations)
-          to.put(one.prefix, one.key, one.json.value_or(""), index);
+          to.put(one.prefix, one.key, std::string(one.json.value_or("")), index);
       });
     }
     return out;

@@ -46,8 +46,9 @@ public:
   /// In key order, until `visit` returns false. It must not change the keyspace.
   void scan(table which, std::string_view from, const visitor& visit) const;
 
-  /// These two throw status when the changes no longer fit into a log entry.
+  /// These throw status when the changes no longer fit into a log entry.
   void put(table which, std::string_view key, std::string_view record);
+  void put(table which, std::string_view key, msg::object_ref record);
   void erase(table which, std::string_view key);
 
   struct savepoint {

@@ -61,7 +61,7 @@ struct key_version {
   /// What it counts against the quota, which is close to its memory.
   [[nodiscard]] std::uint64_t cost() const { return 2 * name.size() + value.size() + 192; }
 };
-[[nodiscard]] std::string encode_version(const key_version& version);
+[[nodiscard]] msg::object_ref encode_version(const key_version& version);
 [[nodiscard]] key_version decode_version(position at, msg::object_ref record);
 
 [[nodiscard]] std::string encode_key_entry(const key_version& newest);

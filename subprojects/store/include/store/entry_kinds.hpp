@@ -110,7 +110,9 @@ struct decoded_entry {
 
 /// Decodes the payload of an application entry. `kind` is the raw byte of the log record. Any error is fatal
 /// for a host replaying a committed log; a node checking a forwarded proposal answers it as bad input. Pure.
+/// `owner`: see decode_transaction().
 [[nodiscard]] decoded_entry decode_entry(std::uint8_t kind, byte_view payload,
-                                         const transaction_limits& limits = {});
+                                         const transaction_limits& limits = {},
+                                         const std::shared_ptr<const void>& owner = nullptr);
 
 } // namespace holdfast::msg

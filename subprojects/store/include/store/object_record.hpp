@@ -39,12 +39,16 @@ public:
   object_ref() noexcept = default;
   object_ref(std::nullptr_t) noexcept {}
   /// A new record with a copy of `json`: one allocation. Throws std::bad_alloc.
-  object_ref(std::string_view json, revision rev, std::span<const std::uint32_t> offsets = {}) {
-    void* block = ::operator new(sizeof(object_record) + offsets.size_bytes() + json.size());
+  object_ref(std::string_view json, revision rev, std::span<const std::uint32_t> offsets = {})
+      : object_ref({}, json, rev, offsets) {}
+  /// The same for a text in two parts.
+  object_ref(std::string_view head, std::string_view tail, revision rev, std::span<const std::uint32_t> offsets = {}) {
+    const auto size = head.size() + tail.size();
+    void* block = ::operator new(sizeof(object_record) + offsets.size_bytes() + size);
     auto* after_header = reinterpret_cast<std::uint32_t*>(static_cast<object_record*>(block) + 1);
     char* text = reinterpret_cast<char*>(std::copy(offsets.begin(), offsets.end(), after_header));
-    json.copy(text, json.size());
-    record_ = new (block) object_record({text, json.size()}, rev);
+    tail.copy(text + head.copy(text, head.size()), tail.size());
+    record_ = new (block) object_record({text, size}, rev);
   }
   object_ref(const object_ref& other) noexcept : record_(other.record_) {
     if (record_ != nullptr)

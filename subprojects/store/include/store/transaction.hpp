@@ -3,6 +3,8 @@
 // whole objects come out, and the preconditions name the exact revisions the writer looked at.
 #pragma once
 
+#include "util/shared_text.hpp"
+
 #include <compare>
 #include <cstdint>
 #include <memory>
@@ -55,7 +57,7 @@ struct precondition {
 struct mutation {
   std::string prefix;
   std::string key;
-  std::optional<std::string> json;
+  std::optional<shared_text> json;
   /// Only on the way to and from the log. If not empty, it describes the object instead of `json`, which is an empty
   /// string (store/delta/text_delta.hpp).
   std::string delta{};
@@ -67,19 +69,6 @@ struct stored_answer {
   std::string body;
 };
 
-/// The encoding of a transaction that no longer changes. A copy of the transaction may change, and so has none.
-struct kept_encoding {
-  kept_encoding() = default;
-  kept_encoding(const kept_encoding&) noexcept {}
-  kept_encoding& operator=(const kept_encoding&) noexcept {
-    bytes.reset();
-    return *this;
-  }
-  ~kept_encoding() = default;
-
-  std::shared_ptr<const std::string> bytes;
-};
-
 struct transaction {
   std::string idempotency_key; ///< empty: none
   std::string principal;       ///< who asked, for the event
@@ -88,7 +77,6 @@ struct transaction {
   std::vector<mutation> mutations;
   stored_answer answer;             ///< kept only with an idempotency key
   proposal_id proposal = 0;         ///< by which later transactions may expect its revision; not encoded
-  mutable kept_encoding encoding{}; ///< see encode_ahead() in store/transaction_codec.hpp
   bool by_agent = false;            ///< a machine or discovery token asked for it; not encoded
 };
 

@@ -55,9 +55,8 @@ enum class codec_error : std::uint8_t {
 [[nodiscard]] codec_error encode(const transaction& tx, byte_buffer& out,
                                  const transaction_limits& limits = {});
 
-/// Encodes a large transaction on the caller's thread and keeps the bytes in `tx.encoding`, so that the core need not
-/// (architecture §2). Does nothing with a small one, and with one that check() refuses. Call it before another thread may propose `tx`.
-void encode_ahead(const transaction& tx);
+/// The same for the payload of a log entry. It copies each value once.
+[[nodiscard]] codec_error encode(const transaction& tx, std::string& out, const transaction_limits& limits = {});
 
 struct decoded_transaction {
   codec_error error = codec_error::none;
@@ -65,7 +64,8 @@ struct decoded_transaction {
 };
 
 /// Decodes exactly one transaction. Memory is bounded by a small multiple of the input's size. Pure, any
-/// thread.
-[[nodiscard]] decoded_transaction decode_transaction(byte_view in, const transaction_limits& limits = {});
+/// thread. With `owner`, which keeps `in` alive, values are views of `in`. Otherwise they are copies.
+[[nodiscard]] decoded_transaction decode_transaction(byte_view in, const transaction_limits& limits = {},
+                                                     const std::shared_ptr<const void>& owner = nullptr);
 
 } // namespace holdfast::msg
