@@ -1,6 +1,7 @@
 #include "util/json_text.hpp"
 
 #include "util/json_depth.hpp"
+#include "util/json_value.hpp"
 #include "util/utf8.hpp"
 #include "util/utf8_repair.hpp"
 
@@ -23,6 +24,7 @@ void write_as_utf8(Writer& out, std::string_view value) {
 bool parse_value(std::string_view text, rapidjson::Document& out, std::size_t levels) {
   if (text.size() > (std::size_t{1} << 20) || nested_deeper(text, levels))
     return false;
+  json::fit_pool(out.GetAllocator(), text);
   out.Parse<rapidjson::kParseIterativeFlag | rapidjson::kParseValidateEncodingFlag>(text.data(), text.size());
   return !out.HasParseError();
 }

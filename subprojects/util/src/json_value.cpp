@@ -70,6 +70,16 @@ rapidjson::SizeType narrow(std::size_t n) {
 
 } // namespace
 
+void fit_pool(allocator& pool, std::string_view text) {
+  constexpr std::size_t largest_chunk = std::size_t{64} << 10;
+  constexpr std::size_t tree_bytes_per_byte = 4;
+  if (pool.Capacity() != 0)
+    return;
+  // RapidJSON takes the chunk size only in the constructor, and a document constructs its own pool.
+  std::destroy_at(&pool);
+  std::construct_at(&pool, std::min(largest_chunk, usual_text + tree_bytes_per_byte * text.size()));
+}
+
 msg::result<document> parse(std::string_view text, const limits& bounds, allocator* memory,
                             std::optional<std::string>* repeated) {
   if (text.size() > bounds.bytes)
@@ -78,6 +88,8 @@ msg::result<document> parse(std::string_view text, const limits& bounds, allocat
   msg::work_meter::spend(text.size() / bytes_a_unit);
   static rapidjson::CrtAllocator heap; // has no state; without it each document allocates one
   document out(memory, usual_text, &heap);
+  if (memory == nullptr)
+    fit_pool(out.GetAllocator(), text);
   if (const auto error = msg::read_json(text, bounds.depth, out, repeated))
     return msg::failure(
         error->too_deep ? "JSON is nested deeper than " + std::to_string(bounds.depth) + " levels"

@@ -32,6 +32,9 @@ private:
   allocator pool_;
 };
 
+/// Makes an unused pool allocate in steps that suit the tree of `text`.
+void fit_pool(allocator& pool, std::string_view text);
+
 /// What a client may send in one body. Depth counts open arrays and objects.
 struct limits {
   std::size_t bytes = std::size_t{16} << 20;
