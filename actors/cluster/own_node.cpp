@@ -29,13 +29,22 @@ awaitable<msg::view_ptr> own_node::view(msg::consistency how, std::chrono::milli
   const auto read = co_await config_.ask->ask(config_.replay, limit, msg::read_atom::value, how);
   if (!read || !read.value->view || restarts != restarts_) // it may be of the former cluster
     co_return nullptr;
-  known_.set_records(msg::read_cluster_facts(*read.value->view));
-  for (const auto& [id, record] : known_.records().members) {
+  known_.set_records(records_of(*read.value->view));
+  co_return read.value->view;
+}
+
+const msg::cluster_facts& own_node::records_of(const msg::object_view& view) {
+  auto version = msg::cluster_version_of(view);
+  if (version == parsed_version_)
+    return parsed_;
+  parsed_ = msg::read_cluster_facts(view);
+  parsed_version_ = std::move(version);
+  for (const auto& [id, record] : parsed_.members) {
     const auto& name = record.name.empty() ? record.drp_id : record.name;
     msg::note_node_name(id, name);
     msg::note_node_name(record.raft_id, name);
   }
-  co_return read.value->view;
+  return parsed_;
 }
 
 awaitable<msg::consensus_status> own_node::status() {

@@ -22,6 +22,8 @@ public:
   /// Null when the store does not answer, or cannot prove that it is current. Updates known_facts::records().
   boost::asio::awaitable<msg::view_ptr> view(msg::consistency how,
                                              std::chrono::milliseconds limit = std::chrono::seconds(2));
+  /// The records of `view`, which are parsed again only when they have changed. Valid until the next call of this object.
+  [[nodiscard]] const msg::cluster_facts& records_of(const msg::object_view& view);
   boost::asio::awaitable<msg::write_result> write(msg::transaction tx);
   /// Moves the log to the newest format. From then on no older program can read it.
   boost::asio::awaitable<msg::write_result> open_gate();
@@ -38,6 +40,8 @@ public:
 private:
   std::uint64_t changes_ = 0;
   std::uint64_t restarts_ = 0; ///< of the consensus group, by begin_life()
+  msg::cluster_version parsed_version_;
+  msg::cluster_facts parsed_;
   const cluster_config& config_;
   known_facts& known_;
 };

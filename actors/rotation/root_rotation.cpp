@@ -120,6 +120,7 @@ awaitable<bool> root_rotation::read_facts() {
   secrets_ = msg::read_system_secrets(view);
   seen_ = cluster;
   secrets_seen_ = secrets;
+  token_due_ = {};
   co_return true;
 }
 
@@ -186,7 +187,11 @@ awaitable<bool> root_rotation::write_step(const planned_step& step) {
 
 awaitable<void> root_rotation::renew_token() {
   const auto now = std::chrono::system_clock::now();
+  if (now >= token_checked_ && now < token_due_)
+    co_return;
   const auto next = next_token(facts_.token, secrets_, config_.options.token_rotation, now);
+  token_checked_ = now;
+  token_due_ = next ? now : token_due_at(facts_.token.current, secrets_, config_.options.token_rotation, now);
   if (!next || facts_.roots.empty()) // a node that stands alone has none
     co_return;
   // What is written before a newer root signs is sealed with a key that a removed member has (secret_seal.hpp).

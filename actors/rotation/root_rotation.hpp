@@ -70,6 +70,9 @@ private:
   bool leads_ = false; ///< unlike `active_`, stays true between the expiry of the lease and its renewal
   msg::revision seen_; ///< of the two prefixes, when facts_ was read
   msg::revision secrets_seen_;
+  /// The token in facts_ needs no renewal between these times.
+  std::chrono::system_clock::time_point token_checked_;
+  std::chrono::system_clock::time_point token_due_;
   msg::revision roots_rev_;
   msg::revision token_rev_;
   msg::revision global_rev_; ///< of the cluster's settings

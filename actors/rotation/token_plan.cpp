@@ -37,6 +37,14 @@ bool will_do(const std::string& token, const msg::system_secrets& secrets, std::
 
 } // namespace
 
+wall_time token_due_at(const std::string& token, const msg::system_secrets& secrets, std::chrono::seconds rotation,
+                       wall_time now) {
+  const auto claims = net::open_token(secrets, token, seconds_at(now));
+  if (!claims)
+    return now;
+  return wall_time(std::min(std::chrono::seconds(claims->issued_s) + rotation, std::chrono::seconds(claims->expires_s)));
+}
+
 msg::token_record fresh_token(const msg::system_secrets& secrets, std::chrono::seconds rotation,
                               wall_time now) {
   msg::token_record out;

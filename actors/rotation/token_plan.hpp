@@ -19,6 +19,10 @@ using wall_time = std::chrono::system_clock::time_point;
                                                           const msg::system_secrets& secrets,
                                                           std::chrono::seconds rotation, wall_time now);
 
+/// Until when next_token() returns nothing for this token, if it does so now and the clock does not go back.
+[[nodiscard]] wall_time token_due_at(const std::string& token, const msg::system_secrets& secrets,
+                                     std::chrono::seconds rotation, wall_time now);
+
 /// A token that ends all earlier ones at once.
 [[nodiscard]] msg::token_record fresh_token(const msg::system_secrets& secrets, std::chrono::seconds rotation,
                                             wall_time now);

@@ -35,6 +35,14 @@ void report_names_outside(const std::string& ca, const msg::object_view& view, c
       .track(reason);
 }
 
+std::optional<net::certificate_info> renewable_certificate(const msg::certificate_record& record) {
+  try {
+    return record.given || record.cert.empty() ? std::nullopt : std::optional(net::read_certificate(record.cert).info());
+  } catch (const net::identity_error&) {
+    return std::nullopt;
+  }
+}
+
 } // namespace
 
 void add_founding_certificates(msg::transaction& tx, const msg::object_view& view, const own_certificate& own,
@@ -50,6 +58,11 @@ void add_founding_certificates(msg::transaction& tx, const msg::object_view& vie
 }
 
 void cluster_certificate::follow_api_ca(const msg::object_view& view) {
+  auto version = msg::cluster_version_of(view);
+  if (version == followed_ && known_.state == followed_state_)
+    return;
+  followed_ = std::move(version);
+  followed_state_ = known_.state;
   const auto ca = msg::read_api_ca(view);
   if (!ca)
     return;
@@ -82,8 +95,11 @@ awaitable<void> cluster_certificate::keep() {
   msg::log_line("cluster_certificate_not_kept").track(error);
 }
 
-bool cluster_certificate::is_due(const msg::consensus_status& status) const {
-  return status.holds_activation() && (known_.state->consensus_enabled || ca_.is_pending());
+bool cluster_certificate::is_due(const msg::consensus_status& status, const msg::object_view* view) const {
+  if (!status.holds_activation() || !(known_.state->consensus_enabled || ca_.is_pending()))
+    return false;
+  return view == nullptr || msg::cluster_version_of(*view) != checked_ ||
+         (renewable_ && net::dates_need_renewal(*renewable_, std::chrono::system_clock::now()));
 }
 
 awaitable<msg::view_ptr> cluster_certificate::read_as_active() {
@@ -130,6 +146,8 @@ awaitable<void> cluster_certificate::renew() {
     const auto next =
         next_certificate(facts, std::chrono::system_clock::now(), msg::read_certificate_names(*view), *ca);
     if (!next) {
+      checked_ = msg::cluster_version_of(*view);
+      renewable_ = renewable_certificate(facts.certificate);
       show(facts);
       co_return;
     }

@@ -21,8 +21,8 @@ public:
   void show(const msg::cluster_facts& facts);
   /// Saves what is shown for the next start (certificate_file.hpp).
   boost::asio::awaitable<void> keep();
-  /// Whether renew() may have work, which is so only on the active node.
-  [[nodiscard]] bool is_due(const msg::consensus_status& status) const;
+  /// Whether renew() may have work, which is so only on the active node. `view` may be null.
+  [[nodiscard]] bool is_due(const msg::consensus_status& status, const msg::object_view* view) const;
   /// On the active: writes the API CA and the certificate if they are due, and shows what the store has then.
   boost::asio::awaitable<void> renew();
   /// On the active: an operator's certificate takes the place of the present one.
@@ -37,6 +37,10 @@ private:
                                                   std::string principal);
 
   msg::api_ca_record ca_;
+  msg::cluster_version followed_;    ///< the records that follow_api_ca() has read last
+  msg::ha_state_ptr followed_state_; ///< and the settings then
+  msg::cluster_version checked_;     ///< the records in which renew() has last found nothing to do
+  std::optional<net::certificate_info> renewable_; ///< their certificate, if the cluster generated it
   msg::certificate_record shown_;
   msg::certificate_record kept_; ///< in this life of the process
 };

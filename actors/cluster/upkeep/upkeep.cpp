@@ -110,7 +110,7 @@ awaitable<bool> upkeep::look() {
   co_await with_.copied.judge();
   if (known_.closed || known_.join.has_value())
     co_return again;
-  if (with_.certificate.is_due(seen))
+  if (with_.certificate.is_due(seen, view.get()))
     co_await with_.certificate.renew();
   if (!known_.state->consensus_enabled)
     co_return again;
@@ -233,7 +233,7 @@ awaitable<bool> upkeep::lead(msg::view_ptr view, const msg::consensus_status& st
   cluster_view now{config_.name,    known_.state, status, known_.members(),
                    std::move(view), {},           {},     static_cast<std::uint64_t>(msg::wall_ms())};
   if (now.store) // known_ may be newer, and the preconditions must match the records
-    now.records = msg::read_cluster_facts(*now.store);
+    now.records = node_.records_of(*now.store);
   auto next = plan_completion(now, known_.commands.is_idle());
   if (auto* change = std::get_if<step::commit>(&next)) {
     const auto written = co_await node_.write(std::move(change->tx));

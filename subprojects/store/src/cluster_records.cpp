@@ -128,6 +128,11 @@ const member_record* cluster_facts::by_raft_id(std::string_view raft_id) const {
   return nullptr;
 }
 
+cluster_version cluster_version_of(const object_view& view) {
+  return {view.lineage(), view.last_change(cluster_prefix), view.last_change(cluster_secrets_prefix),
+          view.get(cluster_secrets_prefix, roots_key)};
+}
+
 cluster_facts read_cluster_facts(const object_view& view) {
   cluster_facts out;
   if (const auto object = view.get(cluster_prefix, global_key)) {

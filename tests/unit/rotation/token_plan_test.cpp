@@ -52,3 +52,13 @@ TEST_CASE("a token that a clock made which was a year ahead is replaced once the
 TEST_CASE("no token is made while nothing can sign it") {
   CHECK_FALSE(next_token({}, {}, 24h, first_day));
 }
+
+TEST_CASE("a token falls due when it is replaced, also after the period was made longer") {
+  const auto first = next({}, first_day);
+  for (const auto rotation : {1h, 24h, 100h}) {
+    const auto due = token_due_at(first.current, behind_tokens, rotation, first_day);
+    CHECK_FALSE(next_token(first, behind_tokens, rotation, due - 1s));
+    CHECK(next_token(first, behind_tokens, rotation, due));
+  }
+  CHECK(token_due_at("no token", behind_tokens, 24h, first_day) == first_day);
+}

@@ -139,6 +139,8 @@ boost::asio::awaitable<void> service::watch_access() {
   constexpr unsigned rounds_between_retries = 20;
   std::optional<std::uint64_t> log_end;
   std::set<std::string> ever_added;
+  std::pair<std::string, std::vector<std::string>>
+      complete; // a certificate, and names that it was found to have
   auto reported = current_access();
   for (unsigned round = 1; !ending_; ++round) {
     const auto added = co_await read_added_names(log_end);
@@ -155,8 +157,11 @@ boost::asio::awaitable<void> service::watch_access() {
                net::covers(served.info(), net::names_among({name}));
       };
       facts.separate = needs_separate_certificate();
-      if (facts.separate || has_wrong_issuer() || lacks_names(facts.certificate, names) ||
-          std::ranges::any_of(ever_added, withdrawn) ||
+      const bool was_complete = complete.first == facts.certificate && complete.second == names;
+      const bool lacks = !was_complete && lacks_names(facts.certificate, names);
+      if (!was_complete && !lacks)
+        complete = {facts.certificate, names};
+      if (facts.separate || has_wrong_issuer() || lacks || std::ranges::any_of(ever_added, withdrawn) ||
           net::dates_need_renewal(served.info(), std::chrono::system_clock::now())) {
         facts.renew_for = std::move(names);
         facts.issuer = issuer.value_or(msg::api_ca_record{});

@@ -167,4 +167,17 @@ struct cluster_facts {
 /// Records that cannot be read are left out. O(members).
 [[nodiscard]] cluster_facts read_cluster_facts(const object_view& view);
 
+/// Equal for two views only if they show the same records under cluster_prefix and cluster_secrets_prefix.
+struct cluster_version {
+  std::uint64_t lineage = 0;
+  revision records;
+  revision secrets;
+  object_ref roots; ///< changes without a write when this node becomes able to decrypt the secrets
+  bool operator==(const cluster_version& other) const {
+    return lineage != 0 && lineage == other.lineage && records == other.records && secrets == other.secrets &&
+           roots == other.roots;
+  }
+};
+[[nodiscard]] cluster_version cluster_version_of(const object_view& view);
+
 } // namespace holdfast::msg
