@@ -17,15 +17,17 @@ constexpr std::size_t piece = std::size_t{16} * 1024;
 
 awaitable<repeatable_exchange::body_state> repeatable_exchange::preload() {
   at_ = kept_.size();
+  const auto length = head().content_length;
+  const auto wanted = static_cast<std::size_t>(std::min<std::uint64_t>(length.value_or(keeps), keeps));
   while (!ended_ && kept_.size() < keeps) {
-    std::string room(std::min(piece, keeps - kept_.size()), '\0');
+    // The last read needs room for a byte to find the end.
+    std::string room(std::clamp<std::size_t>(wanted - kept_.size(), 1, piece), '\0');
     const auto n = co_await read_some(std::as_writable_bytes(std::span(room)));
     if (!n)
       co_return body_state::lost;
   }
   // Exactly as much as is kept: only one more read tells whether that was all.
   at_ = 0;
-  const auto length = head().content_length;
   ended_ = ended_ || (length && *length == kept_.size());
   co_return ended_ ? body_state::whole : body_state::longer;
 }

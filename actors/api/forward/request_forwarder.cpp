@@ -451,8 +451,9 @@ request_forwarder::pass_answer(kept_ptr exchange, std::shared_ptr<net::client_st
   const bool refused = says_not_done(from.status, from.headers);
   const bool read = only_reads(exchange->head());
   const auto idle = config_.piece_time;
-  const auto next = [stream, idle, exchange]() -> awaitable<std::string> {
-    std::string piece(small_answer, '\0');
+  const auto room = static_cast<std::size_t>(std::clamp<std::uint64_t>(length.value_or(small_answer), 1, small_answer));
+  const auto next = [stream, idle, exchange, room]() -> awaitable<std::string> {
+    std::string piece(room, '\0');
     const auto n = co_await stream->read_some(std::as_writable_bytes(std::span(piece)), idle);
     if (!n && exchange->gone())
       co_return std::string(); // nobody is left to be told
