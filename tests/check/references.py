@@ -4,8 +4,8 @@
     references.py ROOT
 
 - An id such as HST-08 has a row in tests/requirements.md.
-- "architecture §7" is a heading in docs/internals, "contract §5.1" or "contract 5.1" one in docs/reference. A § without
-  a name belongs to the document that the same file named last.
+- "architecture §7", "contract §5.1" or "contract 5.1" has a row in the table of citations, which links to its section. A §
+  without a name belongs to the document that the same file named last.
 - Links between documents lead to a file and a heading; paths in documents, and paths of files in C++ comments, exist.
 - Pages of the manual that scripts, units and alert rules name exist, and the README links to every page.
 
@@ -22,12 +22,14 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tools"))
 from requirements import DOCUMENT, KINDS, ROW, files, ids_in  # noqa: E402
 
 BOOKS = {"architecture": "docs/internals/", "contract": "docs/reference/"}
+CITATIONS = "docs/internals/overview.md"
 API = "docs/reference/api/"
 PAGE = re.compile(r"(?:(?<![\w/])docs|share/doc/holdfastd)/([\w/-]+\.md)")
 NUMBER = r"\d+(?:\.\d+)*"
 SECTION = re.compile(rf"(?i)(?:\b(architecture|contract|thesis|dissertation|RFC\s+\d+)(?:\.md)?,?\s+)?§({NUMBER})(?:[–-]({NUMBER}))?"
                      rf"|\b(architecture|contract)\s+({NUMBER})\b")
-HEADING = re.compile(rf"^#+ (?:§?({NUMBER})\b)?.*", re.M)
+CITATION = re.compile(rf"^\| (\w+) §({NUMBER}) \| \[.+\]\(\S+\) \|$", re.M)
+HEADING = re.compile(r"^#+ .*", re.M)
 LEADER = re.compile(r"^([ \t]*)(//+<?|#)", re.M)
 LINK = re.compile(r"\]\(([^)\s]+)\)")
 PATH = re.compile(r"(?<![\w/.<>*-])(?:actors|docs|messages|net|runtime|subprojects|tests|tools)/[\w<>*./-]*")
@@ -38,8 +40,8 @@ def line_of(text, place):
     return text.count("\n", 0, place) + 1
 
 
-def sections(text):
-    return {match.group(1) for match in HEADING.finditer(text)}
+def sections(text, book):
+    return {number for name, number in CITATION.findall(text) if name == book}
 
 
 def slugs(text):
@@ -48,7 +50,7 @@ def slugs(text):
 
 
 def wrong_sections(name, text, books):
-    """References to sections that are not there. `books`: the numbers in each document's headings."""
+    """References to sections that are not there. `books`: each document's numbers in the table of citations."""
     own = next((book for book, path in BOOKS.items() if name.startswith(path)), None)
     last = None
     plain = LEADER.sub(lambda match: " " * len(match.group()), text)
@@ -61,7 +63,7 @@ def wrong_sections(name, text, books):
             yield f'{place}: §{first} of which document? Write "contract §{first}", "architecture §{first}" or the like'
         for one in filter(None, (first, to, number)):
             if book in books and one not in books[book]:
-                yield f"{place}: {book} §{one} is no heading in {BOOKS[book]}: name the section that says it, or write it"
+                yield f"{place}: {book} §{one} has no row in {CITATIONS}: name the section that says it, or add the row"
 
 
 def wrong_ids(name, text, known):
@@ -109,7 +111,7 @@ def wrong_pages(name, text, pages):
 
 def offences(root):
     pages = {name: path.read_text() for name, path in files(root, (".md",)) if name.startswith("docs/")}
-    books = {book: sections("\n".join(text for name, text in pages.items() if name.startswith(path))) for book, path in BOOKS.items()}
+    books = {book: sections(pages[CITATIONS], book) for book in BOOKS}
     known = {row.group(1) for row in map(ROW.match, (root / DOCUMENT).read_text().splitlines()) if row}
     linked = LINK.findall((root / "README.md").read_text())
     found = [f"{name}: README.md does not link to this page" for name in pages if name not in linked]
@@ -139,8 +141,9 @@ def self_test():
         "docs/unlinked.md": "text",
         "tools/h.service": "Documentation=file:/usr/share/doc/holdfastd/nowhere.md",
     }
-    sound = {DOCUMENT: "| HST-01 | x | – | – |\n", "docs/internals/a.md": "## 1. Here\n", "docs/reference/b.md": "## 3.7 Polls\n",
-             "README.md": " ".join(f"[text](docs/{page}.md)" for page in ("e", "f", "g", "internals/a", "reference/b")),
+    sound = {DOCUMENT: "| HST-01 | x | – | – |\n", "docs/internals/a.md": "## Here\n", "docs/reference/b.md": "## Polls\n",
+             CITATIONS: "| architecture §1 | [Here](a.md#here) |\n| contract §3.7 | [Polls](../reference/b.md#polls) |\n",
+             "README.md": " ".join(f"[text](docs/{page}.md)" for page in ("e", "f", "g", "internals/a", "internals/overview", "reference/b")),
              "actors/sound.hpp": "// HST-01, architecture §1, contract 3.7; docs/reference/b.md, RFC 9110 §15.5"}
     with tempfile.TemporaryDirectory() as folder:
         root = pathlib.Path(folder).resolve()
