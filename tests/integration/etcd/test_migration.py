@@ -1,4 +1,4 @@
-"""The commands that recreate etcd's accounts, and the procedure that lowers revisions (docs/operate/etcd-migration.md)."""
+"""The commands that recreate etcd's accounts (docs/operate/etcd-migration.md), and that lower revisions (docs/upgrade/0.5.0.md)."""
 import json
 import os
 import signal
