@@ -141,9 +141,10 @@ def self_test():
         "docs/unlinked.md": "text",
         "tools/h.service": "Documentation=file:/usr/share/doc/holdfastd/nowhere.md",
     }
+    linked = ("e", "f", "g", "internals/a", "internals/overview", "reference/b")
     sound = {DOCUMENT: "| HST-01 | x | – | – |\n", "docs/internals/a.md": "## Here\n", "docs/reference/b.md": "## Polls\n",
              CITATIONS: "| architecture §1 | [Here](a.md#here) |\n| contract §3.7 | [Polls](../reference/b.md#polls) |\n",
-             "README.md": " ".join(f"[text](docs/{page}.md)" for page in ("e", "f", "g", "internals/a", "internals/overview", "reference/b")),
+             "README.md": " ".join(f"[text](docs/{page}.md)" for page in linked),
              "actors/sound.hpp": "// HST-01, architecture §1, contract 3.7; docs/reference/b.md, RFC 9110 §15.5"}
     with tempfile.TemporaryDirectory() as folder:
         root = pathlib.Path(folder).resolve()
