@@ -36,6 +36,10 @@ api_impl::api_impl(caf::actor_config& cfg, runtime::card_ptr card, api_config co
 api_impl::behavior_type api_impl::make_behavior() {
   auto parts = config_.make_parts();
   parts.tasks = tasks();
+  parts.send_marker = [self = address()] { // weak: requests may outlive this actor
+    if (const auto alive = caf::actor_cast<caf::actor>(self))
+      caf::anon_send(alive, marker_atom::value);
+  };
   if (config_.listener->certificates())
     parts.certificates = config_.listener->certificates();
   instance_ = std::make_shared<api_instance>(std::move(parts));
@@ -47,6 +51,7 @@ api_impl::behavior_type api_impl::make_behavior() {
   instance_->open(tasks()->executor());
   return {[this](msg::notice_atom, const msg::notice_ptr& notice) { instance_->on_notice(*notice); },
           [this](msg::changes_atom, const msg::changes_ptr& batch) { instance_->on_changes(batch); },
+          [this](marker_atom) { instance_->on_marker(); },
           [this](msg::login_atom, const msg::login_request_ptr& login) {
             return respond(instance_, check_login(instance_->auth(), login));
           },

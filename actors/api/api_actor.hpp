@@ -16,9 +16,11 @@
 
 namespace holdfast::api {
 
+using marker_atom = caf::atom_constant<caf::atom("marker")>; ///< see read_rounds
+
 using api_handle =
-    msg::notice_sink_actor::extend<caf::reacts_to<msg::changes_atom, msg::changes_ptr>>::extend_with<
-        msg::api_reporter_actor, msg::login_actor>;
+    msg::notice_sink_actor::extend<caf::reacts_to<msg::changes_atom, msg::changes_ptr>, caf::reacts_to<marker_atom>>::
+        extend_with<msg::api_reporter_actor, msg::login_actor>;
 
 /// What every life of the actor starts with. Borrowed and shared things outlive the actor.
 struct api_config {

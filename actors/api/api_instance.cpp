@@ -130,6 +130,7 @@ void api_instance::open(const boost::asio::any_io_executor& loop) {
   alarm_.emplace(loop);
 
   forwarder_->open(loop);
+  reads_.open(loop, weak_from_this());
   events_.open(loop);
   if (parts_.ring)
     publish_log_lines(*parts_.ring, events_, loop);
@@ -188,20 +189,24 @@ awaitable<void> api_instance::handle(std::shared_ptr<net::http_exchange> exchang
     if (relayed)
       co_return co_await forwarder_->handle_here(std::move(exchange));
   }
-  auto* const latencies = latencies_of(head);
   const auto arrived = runtime::clock::now();
-  co_await forwarder_->handle(std::move(exchange));
+  const bool is_for_active = how == serving::decision::ask_active;
+  bool read_here = false;
+  if (is_for_active && found != nullptr && found->reads_store && is_immediate_read(head) && reads_.is_usable())
+    read_here = co_await reads_.answer(router_, exchange);
+  auto* const latencies = latencies_of(head, is_for_active && !read_here);
+  if (!read_here)
+    co_await forwarder_->handle(std::move(exchange));
   if (latencies != nullptr)
     latencies->add(runtime::clock::now() - arrived);
 }
 
 /// Null for a request that lasts as long as its client likes, or waits for members on purpose.
-runtime::latency_buckets* api_instance::latencies_of(const net::http_head& head) {
+runtime::latency_buckets* api_instance::latencies_of(const net::http_head& head, bool forwarded) {
   if (!head.path.starts_with("/api/v3/") || head.path.starts_with("/api/v3/system/") ||
       head.wants_websocket || moves_content(head) || !head.header("prefer").empty())
     return nullptr;
   auto& port = serving::api_port_metrics;
-  const bool forwarded = shared_.node.role() == serving::role::passive && !answered_here(head);
   if (forwarded && !head.peer_node.empty()) // refused: its sender tries another member
     return nullptr;
   auto& times = forwarded ? port.forwarded : head.peer_node.empty() ? port.direct : port.for_member;

@@ -9,6 +9,7 @@
 #include "actors/api/events/event_relay.hpp"
 #include "actors/api/events/log_ring.hpp"
 #include "actors/api/fast/fast_path.hpp"
+#include "actors/api/forward/read_rounds.hpp"
 #include "actors/api/forward/request_forwarder.hpp"
 #include "actors/api/http/first_loop.hpp"
 #include "actors/api/http/request_context.hpp"
@@ -44,6 +45,7 @@ struct instance_parts {
   forwarder_config forwarding;
   request_loops loops{};
   std::shared_ptr<runtime::task_scope> tasks{}; ///< set by the actor
+  std::function<void()> send_marker{};          ///< likewise; see read_rounds. Null: all reads are forwarded
   /// Password of the default user, when this node fills an empty store. Without one that user is not made.
   std::optional<std::string> first_password{default_password};
   /// A comment or header in the file of that password, which an earlier release may have made the password.
@@ -71,6 +73,7 @@ public:
   /// Takes a batch of applied changes: authentication sees it first, then the subscribers. Null: some changes
   /// were missed.
   void on_changes(const msg::changes_ptr& batch);
+  void on_marker() { reads_.on_marker(); }
   /// Sends an event that is no change of an object to the event streams.
   void on_notice(const msg::notice& notice);
   /// Starts the instance's own work on that executor: events of log lines, and keep_house(). Called once.
@@ -111,7 +114,7 @@ private:
   };
 
   [[nodiscard]] std::optional<error_body> refusal_of(serving::decision how, const net::http_head& head) const;
-  [[nodiscard]] runtime::latency_buckets* latencies_of(const net::http_head& head);
+  [[nodiscard]] runtime::latency_buckets* latencies_of(const net::http_head& head, bool forwarded);
   boost::asio::awaitable<void> report_unused_first_password();
   boost::asio::awaitable<void> watch_password();
   void look_at_password_again();
@@ -127,7 +130,8 @@ private:
   api_auth auth_;
   router router_;
   system_services system_;
-  fast_path fast_{system_, router_, parts_.loops};
+  read_rounds reads_{shared_, parts_.forwarding.patience / 8, parts_.send_marker};
+  fast_path fast_{system_, router_, reads_, parts_.loops};
   console_services console_{system_, shared_.writes, parts_.directory, parts_.ring};
   event_hub events_;
   std::shared_ptr<request_forwarder> forwarder_;

@@ -114,6 +114,14 @@ def test_finds_planted_bugs(holdfast_chaos):
         figure(f"seeds until {bug} is found", seed, at_most=200, unit="seeds")
 
 
+def test_checks_reads_of_passive_members(holdfast_chaos):
+    """Nothing fails here, so only a passive member that skips its read round can give a stale value."""
+    for kind in ("", "kv "):
+        scenario = f"workload {kind}clients 8 keys 1 rate 2000 put 40 get 60\nwait 1s\n"
+        simulate(holdfast_chaos, "cluster members 3\n" + scenario).passed()
+        simulate(holdfast_chaos, f"cluster members 3 unsafe stale-read\n{scenario}expect violation of linearizable\n").passed()
+
+
 def test_etcd_across_snapshots(holdfast_chaos):
     run = simulate(holdfast_chaos, SCENARIOS / "simulated/etcd-snapshots.chaos").passed()
     installs = sum(run.log(member).count("event=snapshot_receiving") for member in (1, 2, 3))

@@ -2,6 +2,7 @@
 
 #include "actors/api/fast/fast_session.hpp"
 #include "actors/api/http/agent_proxy.hpp"
+#include "actors/api/http/client_address.hpp"
 #include "actors/runtime/clock.hpp"
 #include "util/limit_values.hpp"
 
@@ -17,33 +18,36 @@ bool is_plain(const net::http_head& head) {
       "host",       "authorization", "content-type",    "content-length", "accept", "accept-encoding",
       "user-agent", "connection",    "idempotency-key", "if-none-match"};
   const auto is_common = [](const auto& field) {
-    return std::ranges::find(common, field.first) != common.end();
+    return field.first == client_header || std::ranges::find(common, field.first) != common.end();
   };
-  return head.peer_node.empty() && head.query.empty() && std::ranges::all_of(head.headers, is_common) &&
-         !connected_to_agent_proxy(head);
+  return head.query.empty() && std::ranges::all_of(head.headers, is_common) && !connected_to_agent_proxy(head);
 }
 
 fast_path::further_services::further_services(fast_path& owner, std::shared_ptr<store_client> loop_store)
     : services(*loop_store, owner.first_.shared.gate, owner.first_.shared.now), of(owner),
       owned_store(std::move(loop_store)) {}
 
-fast_path::fast_path(system_services& first, const router& routes, request_loops loops)
-    : first_(first), routes_(routes), loops_(std::move(loops)) {
+fast_path::fast_path(system_services& first, const router& routes, read_rounds& reads, request_loops loops)
+    : first_(first), routes_(routes), reads_(reads), loops_(std::move(loops)) {
   first.fast = [this] { return figures(); };
 }
 
 std::unique_ptr<net::fast_session> fast_path::offer(const net::http_head& last, bool steady,
                                                     std::shared_ptr<void> owner) {
-  if (!loops_.pool || !is_plain(last) ||
-      first_.shared.node.decide(serving::need::current_data) != serving::decision::serve)
+  if (!loops_.pool || !is_plain(last))
+    return nullptr;
+  const bool passive = first_.shared.node.decide(serving::need::current_data) != serving::decision::serve;
+  if (passive && (last.method != net::http_method::get || !is_immediate_read(last) || !reads_.is_usable()))
     return nullptr;
   const auto* found = routes_.find(last.method, last.path).found;
   const auto* admitted = found != nullptr && found->fast ? first_.auth.known(last) : nullptr;
   if (admitted == nullptr)
     return nullptr;
   const bool adds_or_deletes = last.method == net::http_method::post || last.method == net::http_method::del;
-  const auto loop = steady && !adds_or_deletes ? loops_.pool->choose() : 0;
-  return std::make_unique<session>(*this, std::move(owner), loop, last.header("authorization"), *admitted);
+  const bool needs_routing = passive || !last.peer_node.empty(); // only the first loop can read it
+  const auto loop = steady && !adds_or_deletes && !needs_routing ? loops_.pool->choose() : 0;
+  return std::make_unique<session>(*this, std::move(owner), loop, passive, last.header("authorization"),
+                                   *admitted);
 }
 
 services& fast_path::services_of(std::size_t loop) {

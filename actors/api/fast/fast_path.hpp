@@ -2,6 +2,8 @@
 // come with the credential of the request before, on a node that serves. The first loop has checked that credential; the session
 // ends when it expires or anybody's rights change.
 //
+// Sessions of a passive member only read. They stay on the first loop, as do those for requests that a member forwards.
+//
 // A connection that stays busy gets its sessions on further loops. These read, and update one object at a time. They leave to the
 // first loop whatever changes rights, so that it knows of such a write before its answer leaves; and whatever adds, deletes or
 // links objects or searches the store, so that such plans see each other.
@@ -10,6 +12,7 @@
 #pragma once
 
 #include "actors/api/fast/contested_objects.hpp"
+#include "actors/api/forward/read_rounds.hpp"
 #include "actors/api/http/router.hpp"
 #include "actors/api/system/system_services.hpp"
 #include "net/http/fast_session.hpp"
@@ -33,8 +36,8 @@ struct request_loops {
 
 class fast_path {
 public:
-  /// `first` and `routes` are borrowed and outlive this.
-  fast_path(system_services& first, const router& routes, request_loops loops);
+  /// The references are borrowed and outlive this.
+  fast_path(system_services& first, const router& routes, read_rounds& reads, request_loops loops);
 
   /// See net::fast_session_maker. The session holds `owner`, which keeps this object.
   [[nodiscard]] std::unique_ptr<net::fast_session> offer(const net::http_head& last, bool steady,
@@ -70,6 +73,7 @@ private:
 
   system_services& first_;
   const router& routes_;
+  read_rounds& reads_;
   request_loops loops_;
   std::vector<loop_state> states_ = std::vector<loop_state>(1); ///< by loop
   std::atomic<std::uint64_t> endings_{0};

@@ -1,9 +1,12 @@
 #include "actors/api/fast/fast_session.hpp"
 
 #include "actors/api/fast/loop_turns.hpp"
+#include "actors/api/http/client_address.hpp"
 #include "actors/api/http/request_audit.hpp"
 #include "actors/runtime/clock.hpp"
 #include "actors/serving/port_metrics.hpp"
+#include "crypto/digest.hpp"
+#include "util/ip_text.hpp"
 
 #include <cassert>
 #include <utility>
@@ -19,9 +22,9 @@ loop_turns& turns_of_this_thread() {
 
 } // namespace
 
-fast_path::session::session(fast_path& of, std::shared_ptr<void> owner, std::size_t loop,
+fast_path::session::session(fast_path& of, std::shared_ptr<void> owner, std::size_t loop, bool passive,
                             std::string_view authorization, api_auth::entry admitted)
-    : owner_(std::move(owner)), of_(of), loop_(loop), seat_(*of.loops_.pool, loop),
+    : owner_(std::move(owner)), of_(of), loop_(loop), passive_(passive), seat_(*of.loops_.pool, loop),
       executor_(of.loops_.pool->context(loop).get_executor()), shared_(of.services_of(loop)),
       credential_(authorization), admitted_(std::move(admitted)),
       rights_changes_(of.first_.shared.rights_changes), endings_(of.endings_) {}
@@ -33,9 +36,18 @@ std::size_t fast_path::session::most_requests() const {
   return loop_ == 0 ? on_first_loop : on_further_loop;
 }
 
-// The connection has shown this credential itself, so the time of the comparison tells it nothing.
+// A member's connection carries the requests of many clients, none of whom may learn the credential of another.
+bool fast_path::session::admits_forwarded(const net::http_head& head) const {
+  const auto routing = of_.first_.shared.routing();
+  return routing && routing->active && routing->members.contains(head.peer_node) &&
+         net::same_secret(head.header("authorization"), credential_) &&
+         (!admitted_.local_only || net::is_loopback(net::without_port(client_of(head))));
+}
+
+// A client's connection has shown this credential itself, so the time of the comparison tells it nothing.
 bool fast_path::session::admits(const net::http_head& head) const {
-  return head.header("authorization") == credential_ && is_plain(head) && !of_.first_.shared.held() &&
+  const bool same_client = head.peer_node.empty() ? head.header("authorization") == credential_ : admits_forwarded(head);
+  return same_client && is_plain(head) && !of_.first_.shared.held() &&
          of_.first_.shared.rights_changes == rights_changes_ && of_.endings_ == endings_ &&
          shared_.now().ms < admitted_.expires_ms && shared_.gate.bar() == msg::write_bar::none;
 }
@@ -55,6 +67,14 @@ fast_path::session::answer(const std::shared_ptr<net::http_exchange>& exchange, 
   if (found == nullptr || !found->fast)
     co_return std::nullopt;
   const auto listed = requests_.begin(found->name, arrived);
+  if (passive_) {
+    if (!found->reads_store || !of_.reads_.is_usable())
+      co_return std::nullopt;
+    auto read = co_await of_.reads_.confirm();
+    if (!read.view || !admits(head)) // unchanged permissions are those of the view
+      co_return std::nullopt;
+    ctx.confirmed = std::move(read.view);
+  }
   std::optional<net::http_response> out;
   try {
     if (router::needs_right(*found, ctx))
@@ -76,7 +96,12 @@ fast_path::session::answer(const std::shared_ptr<net::http_exchange>& exchange, 
     audited.who = ctx.who;
     audited.status = out->status;
   }
-  serving::api_port_metrics.count(out->status);
+  if (passive_)
+    of_.reads_.name_active(*out);
+  if (head.peer_node.empty())
+    serving::api_port_metrics.count(out->status);
+  else if (ctx.wrote && runtime::recording())
+    out->headers.emplace_back(written_at_header, std::to_string(ctx.written_at));
   note(ctx, arrived);
   co_return out;
 }
@@ -85,7 +110,7 @@ void fast_path::session::note(const request_context& ctx, std::chrono::steady_cl
   const auto now = runtime::clock::now();
   const auto& head = ctx.head();
   const bool reads = head.method == net::http_method::get;
-  auto& times = serving::api_port_metrics.direct;
+  auto& times = head.peer_node.empty() ? serving::api_port_metrics.direct : serving::api_port_metrics.for_member;
   (reads ? times.read : times.write).add(now - arrived);
   ++answered_;
   reads_ += reads ? 1 : 0;

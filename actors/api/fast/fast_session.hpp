@@ -13,7 +13,7 @@ namespace holdfast::api {
 class fast_path::session final : public net::fast_session {
 public:
   /// `admitted` is what the first loop knows of that header now.
-  session(fast_path& of, std::shared_ptr<void> owner, std::size_t loop, std::string_view authorization,
+  session(fast_path& of, std::shared_ptr<void> owner, std::size_t loop, bool passive, std::string_view authorization,
           api_auth::entry admitted);
   ~session() override { report(); }
   session(const session&) = delete;
@@ -32,6 +32,7 @@ private:
   };
 
   [[nodiscard]] bool admits(const net::http_head& head) const;
+  [[nodiscard]] bool admits_forwarded(const net::http_head& head) const;
   void note(const request_context& ctx, std::chrono::steady_clock::time_point arrived);
   /// Tells the books of the first loop, on that loop.
   void report();
@@ -39,6 +40,7 @@ private:
   const std::shared_ptr<void> owner_;
   fast_path& of_;
   const std::size_t loop_;
+  const bool passive_;
   const net::loop_pool::seat seat_;
   const boost::asio::any_io_executor executor_;
   services& shared_; ///< of its loop

@@ -7,10 +7,6 @@
 #include <algorithm>
 #include <array>
 
-#ifdef HOLDFAST_UNSAFE_FAULTS
-#include "util/unsafe_fault.hpp"
-#endif
-
 namespace holdfast::api {
 
 namespace {
@@ -99,10 +95,6 @@ bool moves_content(const net::http_head& head) {
 }
 
 bool answered_here(const net::http_head& head) {
-#ifdef HOLDFAST_UNSAFE_FAULTS
-  if (msg::unsafe_fault("stale-read") && only_reads(head) && !head.wants_websocket)
-    return true;
-#endif
   std::string_view path = head.path;
   if (!path.starts_with(forwarded_root))
     return true;

@@ -186,9 +186,10 @@ void request_context::tell_copies(net::http_response& answer) const {
     answer.headers.emplace_back("X-Holdfast-Copies", "1");
 }
 
-msg::view_ptr request_context::view_at_once(msg::consistency how) const {
-  const bool barred = shared.gate.bar() == msg::write_bar::waiting;
-  return barred || !head().query.empty() ? nullptr : shared.store.at_once(how);
+msg::view_ptr request_context::view_at_once(msg::consistency how) {
+  if (shared.gate.bar() == msg::write_bar::waiting || !head().query.empty())
+    return nullptr;
+  return confirmed ? std::move(confirmed) : shared.store.at_once(how);
 }
 
 boost::asio::awaitable<msg::view_ptr> request_context::view(msg::consistency how) {
@@ -208,6 +209,8 @@ boost::asio::awaitable<msg::view_ptr> request_context::view(msg::consistency how
     refusal.not_done = true;
     refuse_naming_active(std::move(refusal));
   }
+  if (confirmed)
+    co_return std::move(confirmed);
   auto result = co_await shared.store.read(how);
   if (!result.view) {
     auto refusal = unavailable(head().method_name, "Not serving: " + result.reason);

@@ -14,6 +14,13 @@ namespace holdfast::api {
 
 struct request_audit;
 
+/// The result of a passive member's read round (forward/read_rounds.hpp).
+struct confirmed_read {
+  msg::view_ptr view;
+  /// first_loop_services::rights_changes before the round. While that is unchanged, permissions are those of `view`.
+  std::uint64_t rights_changes = 0;
+};
+
 struct request_context {
   request_context(services& loop, std::shared_ptr<net::http_exchange> request)
       : exchange(std::move(request)), shared(loop) {}
@@ -34,6 +41,8 @@ struct request_context {
   std::function<boost::asio::awaitable<void>()> admission;
   std::uint64_t admitted_at = 0; ///< first_loop_services::rights_changes when the router began to ask
   request_audit* audited = nullptr; ///< outlives this
+  /// The result of the next call for a view. It is given out once, so that a slow client does not keep it in memory.
+  msg::view_ptr confirmed;
 
   /// See services::first_loop(). A handler on the fast path must not call it after a write.
   [[nodiscard]] first_loop_services& first_loop() const { return shared.first_loop(); }
@@ -72,7 +81,7 @@ struct request_context {
   /// is refused (406).
   boost::asio::awaitable<msg::view_ptr> view(msg::consistency how = msg::consistency::linear);
   /// The same when it takes no wait; else null, and view() must be asked.
-  [[nodiscard]] msg::view_ptr view_at_once(msg::consistency how = msg::consistency::linear) const;
+  [[nodiscard]] msg::view_ptr view_at_once(msg::consistency how = msg::consistency::linear);
   /// Proposes; stamps principal, log time and idempotency key when unset. Refuses with 403 what would give
   /// rights that the asker does not have (identity::overreach); `made_from` is the view `tx` was made from.
   /// Answers applied, conflict or repeated; not_done and overloaded become api_error 503, unknown becomes

@@ -142,6 +142,14 @@ void router::add(net::http_method method, std::string pattern, admit who, plain_
   add(route{method, std::move(pattern), std::move(who), std::move(run)});
 }
 
+void router::add_store_read(std::string pattern, admit who, std::variant<plain_handler, raw_handler> run) {
+  add({.method = net::http_method::get,
+       .pattern = std::move(pattern),
+       .who = std::move(who),
+       .run = std::move(run),
+       .reads_store = true});
+}
+
 bool router::matches(const std::vector<segment>& pattern, std::size_t at, std::string_view rest,
                      path_params& params) {
   for (; at < pattern.size(); ++at) {
@@ -279,7 +287,8 @@ boost::asio::awaitable<void> router::let_in(const route* found, request_context&
     co_await check_right(found->who, ctx);
 }
 
-boost::asio::awaitable<void> router::handle(std::shared_ptr<net::http_exchange> exchange) {
+boost::asio::awaitable<void> router::handle(std::shared_ptr<net::http_exchange> exchange, confirmed_read read) {
+  const bool on_passive = read.view != nullptr;
   exchange = with_flag_warnings(std::move(exchange));
   const auto& head = exchange->head();
   net::http_response answer;
@@ -292,9 +301,12 @@ boost::asio::awaitable<void> router::handle(std::shared_ptr<net::http_exchange> 
   try {
     request_context ctx(shared_, exchange);
     ctx.audited = &*audited;
+    ctx.confirmed = std::move(read.view);
     const auto hit = find(ctx);
     ctx.admission = [this, &ctx, found = hit.found] { return let_in(found, ctx); };
     co_await ctx.admission();
+    if (on_passive && shared_.rights_changes != read.rights_changes)
+      throw api_error(unavailable(head.method_name, "Permissions have changed during the read; try again"));
     if (hit.found == nullptr)
       throw api_error(hit.path_known ? method_not_allowed(head.method_name, head.target)
                                      : no_route(head.method_name, head.path));
@@ -313,7 +325,9 @@ boost::asio::awaitable<void> router::handle(std::shared_ptr<net::http_exchange> 
     if (answer.status == response_already_sent)
       co_return;
   } catch (const api_error& refusal) {
-    answer = to_response(refusal.body());
+    auto body = refusal.body();
+    body.not_done = body.not_done || (on_passive && body.code == http_status::service_unavailable);
+    answer = to_response(body);
     if (answer.status == http_status::method_not_allowed)
       answer.headers.emplace_back("Allow", allowed_methods(*this, head.path));
     if (asked_by_script(head))

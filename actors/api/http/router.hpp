@@ -78,6 +78,8 @@ struct route {
   /// Its plain handler may run on the fast path (fast/fast_path.hpp): it uses the store, the clock and nothing else of the services,
   /// and writes by run_write().
   bool fast = false;
+  /// Its response depends only on one view of the store, so a passive member can give it (forward/read_rounds.hpp).
+  bool reads_store = false;
   const char* name = nullptr; ///< of its tasks; set by the router
 };
 
@@ -110,10 +112,13 @@ public:
   /// Throws std::invalid_argument on a malformed pattern (start-up only).
   void add(route entry);
   void add(net::http_method method, std::string pattern, admit who, plain_handler run);
+  /// Adds a GET route with route::reads_store.
+  void add_store_read(std::string pattern, admit who, std::variant<plain_handler, raw_handler> run);
 
   /// The net::http_handler of the listener. Answers exactly once. When a raw handler throws anything but
   /// api_error, the connection ends the answer.
-  boost::asio::awaitable<void> handle(std::shared_ptr<net::http_exchange> exchange);
+  /// With `read`, it uses that view, and responds with a 503 that says "not done" where the active member might do better.
+  boost::asio::awaitable<void> handle(std::shared_ptr<net::http_exchange> exchange, confirmed_read read = {});
 
   /// The outcome of looking a path up; exposed for tests and for the list of routes.
   struct match {

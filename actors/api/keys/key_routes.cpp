@@ -271,13 +271,14 @@ key_response get_keys(request_context& ctx) {
 void add_key_routes(router& into, const std::weak_ptr<key_expiry>& expiry) {
   using enum net::http_method;
   const auto some = [](const char* action) { return admit::part_of_right("kv", action); };
-  into.add(get, "kv", some("list"), get_keys);
+  into.add_store_read("kv", some("list"), get_keys);
   into.add(post, "kv", some("update"), post_key_transaction);
   into.add({.method = get,
             .pattern = "kv/{key*}",
             .who = some("get"),
             .run = plain_handler(get_key),
-            .fast = true});
+            .fast = true,
+            .reads_store = true});
   into.add({.method = put,
             .pattern = "kv/{key*}",
             .who = some("update"),

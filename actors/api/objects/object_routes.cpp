@@ -301,11 +301,15 @@ void add_object_routes(router& routes) {
       continue;
     const std::string all(desc.name);
     const std::string one = all + "/{key*}";
-    routes.add({http_method::get, all, admit::own_view(), raw_handler{list_objects}});
+    routes.add_store_read(all, admit::own_view(), raw_handler{list_objects});
     const auto add_fast = [&routes](http_method method, const std::string& pattern, admit who,
                                     plain_handler run) {
-      routes.add(
-          {.method = method, .pattern = pattern, .who = std::move(who), .run = std::move(run), .fast = true});
+      routes.add({.method = method,
+                  .pattern = pattern,
+                  .who = std::move(who),
+                  .run = std::move(run),
+                  .fast = true,
+                  .reads_store = method == http_method::get});
     };
     add_fast(http_method::post, all, admit::part_of_right(all, "create"), create_object);
     add_fast(http_method::get, one, admit::right(all, "get", "key"), get_object);

@@ -226,10 +226,10 @@ void add_params(router& routes, const std::string& prefix, const std::string& al
     return [what](request_context& ctx) { return change_params(ctx, what); };
   };
   const auto one = all + "/{param*}";
-  routes.add(http_method::get, all, get, get_params);
+  routes.add_store_read(all, get, get_params);
   routes.add(http_method::post, all, update, change(param_change::replace_all));
   routes.add(http_method::patch, all, update, change(param_change::patch_all));
-  routes.add(http_method::get, one, get, get_param);
+  routes.add_store_read(one, get, get_param);
   routes.add(http_method::post, one, update, change(param_change::set_one));
   routes.add(http_method::del, one, update, change(param_change::remove_one));
 }
@@ -237,7 +237,7 @@ void add_params(router& routes, const std::string& prefix, const std::string& al
 } // namespace
 
 void add_param_routes(router& routes) {
-  routes.add(http_method::get, "meta/{prefix}/{key*}", admit::right("", "get", "key"), get_meta);
+  routes.add_store_read("meta/{prefix}/{key*}", admit::right("", "get", "key"), get_meta);
   routes.add(http_method::patch, "meta/{prefix}/{key*}", admit::part_of_right("", "update", "key"),
              patch_meta);
   routes.add(http_method::get, "system/param-secret", admit::superuser(), get_param_secret);
