@@ -1,7 +1,8 @@
 // When to cut the log. The leader asks and proposes a compact entry; every member then cuts at that entry's
 // index, so files stay equal (WAL-05). The rule scales by itself: the log must be both above a floor and
-// several times larger than the last snapshot, so the work of writing snapshots stays a fixed share of the
-// work of writing the log. The two upper limits grow with a large state for the same reason. Secrets that stand in old files in the clear are a reason of their own. Pure.
+// larger than the last snapshot. So a start replays no more log than it loads snapshot, and snapshots of a state that does not grow
+// write at most as many bytes as the log. The two upper limits grow with a large state for the same reason.
+// Secrets that stand in old files in the clear are a reason of their own. Pure.
 #pragma once
 
 #include "store/space/policy.hpp"
@@ -12,7 +13,7 @@ namespace holdfast::replay {
 
 struct compaction_limits {
   std::uint64_t floor_bytes = 64U << 20U; ///< below this never cut for size
-  std::uint64_t ratio = 4;                ///< and the log must exceed this many times the last snapshot
+  std::uint64_t ratio = 1;                ///< and the log must exceed this many times the last snapshot
   std::uint64_t max_entries = 1'000'000;  ///< or it holds this many entries: replay time is bounded too
   std::uint64_t hard_bytes = 1U << 30U;   ///< above this cut even if an active follower then needs a snapshot
   std::uint64_t trailing_entries = 10'000; ///< a follower this little behind the cut is still waited for

@@ -24,9 +24,9 @@ TEST_CASE("WAL-05 a log below the floor is never cut for its size") {
   CHECK(decide_compaction(facts(64 * mib + 1, 0)) == decision::cut_for_size);
 }
 
-TEST_CASE("WAL-05 a log is cut when it is several times the last snapshot") {
-  CHECK(decide_compaction(facts(400 * mib, 100 * mib)) == decision::wait);
-  CHECK(decide_compaction(facts(400 * mib + 4, 100 * mib)) == decision::cut_for_size);
+TEST_CASE("WAL-05 a log is cut when it exceeds the last snapshot") {
+  CHECK(decide_compaction(facts(100 * mib, 100 * mib)) == decision::wait);
+  CHECK(decide_compaction(facts(100 * mib + 1, 100 * mib)) == decision::cut_for_size);
 }
 
 TEST_CASE("many small entries are cut for their number") {
