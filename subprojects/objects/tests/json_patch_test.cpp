@@ -112,3 +112,14 @@ TEST_CASE("contract 3.5: the conflict dump") {
   }
 ])"});
 }
+
+TEST_CASE("a small text gets a small pool, which grows with its tree") {
+  auto doc = holdfast::json::parse(R"({"Value":"aGVsbG8="})");
+  REQUIRE(doc);
+  auto& pool = doc->GetAllocator();
+  CHECK(pool.Capacity() < 2048);
+  const std::string large(100'000, 'x');
+  holdfast::json::set_member(*doc, "More", holdfast::json::make_text(large, pool), pool);
+  CHECK(holdfast::json::text_at(*doc, "More") == large);
+  CHECK(holdfast::json::text_at(*doc, "Value") == "aGVsbG8=");
+}

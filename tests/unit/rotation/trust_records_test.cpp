@@ -41,3 +41,22 @@ TEST_CASE("SYN-17 a log has standbys as long as one that follows it is no member
   store.apply(2, std::move(joins));
   CHECK_FALSE(msg::read_cluster_facts(*store.view()).has_standbys);
 }
+
+TEST_CASE("the version of the cluster's records changes with them, and with nothing else") {
+  replay::object_store store;
+  std::uint64_t index = 0;
+  const auto changes_version = [&](std::string_view prefix, std::optional<msg::shared_text> value) {
+    const auto before = msg::cluster_version_of(*store.view());
+    msg::transaction tx;
+    tx.mutations.push_back({std::string(prefix), "any", std::move(value)});
+    store.apply(++index, std::move(tx));
+    return msg::cluster_version_of(*store.view()) != before;
+  };
+  CHECK_FALSE(changes_version("profiles", "{}"));
+  CHECK(changes_version(msg::cluster_prefix, "{}"));
+  CHECK(changes_version(msg::cluster_prefix, std::nullopt));
+  CHECK(changes_version(msg::cluster_secrets_prefix, "{}"));
+  const auto before = msg::cluster_version_of(*store.view());
+  store.load(store.state()); // a restore uses revisions again
+  CHECK(msg::cluster_version_of(*store.view()) != before);
+}
