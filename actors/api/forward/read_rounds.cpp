@@ -11,6 +11,14 @@
 
 namespace holdfast::api {
 
+namespace {
+
+constexpr auto lag_probe_interval = std::chrono::milliseconds(100);
+/// A slow disk lets some rounds pass quickly between its syncs, so one fast round proves nothing.
+constexpr auto lag_recovery_time = std::chrono::seconds(5);
+
+} // namespace
+
 bool is_immediate_read(const net::http_head& head) {
   return only_reads(head) && !head.wants_websocket && head.peer_node.empty() && head.header("prefer").empty();
 }
@@ -31,8 +39,8 @@ bool read_rounds::is_usable() const {
 
 boost::asio::awaitable<confirmed_read> read_rounds::confirm() {
   // Forwarding is faster than waiting for a member that lags. One round at a time finds out whether it still does.
-  if (lagging_) {
-    if (running_ == 0)
+  if (slow_at_) {
+    if (running_ == 0 && runtime::clock::now() - last_start_ >= lag_probe_interval)
       start_round();
     co_return confirmed_read{};
   }
@@ -41,13 +49,15 @@ boost::asio::awaitable<confirmed_read> read_rounds::confirm() {
   const auto joined = next_;
   const runtime::waiting_for waiting("a confirmed read", "replay");
   co_await joined->changed(0, runtime::clock::now() + patience_);
-  lagging_ = lagging_ || joined->version() == 0;
+  if (joined->version() == 0)
+    slow_at_ = runtime::clock::now();
   co_return is_usable() ? joined->get() : confirmed_read{};
 }
 
 void read_rounds::start_round() {
   next_ = std::make_shared<round>();
   ++running_;
+  last_start_ = runtime::clock::now();
   runtime::spawn(loop_, "read round", run(owner_.lock(), next_));
 }
 
@@ -59,7 +69,10 @@ runtime::task read_rounds::run([[maybe_unused]] std::shared_ptr<void> owner, std
   confirmed_read result{.view = nullptr, .rights_changes = shared_.rights_changes};
   auto read = co_await shared_.store.read(msg::consistency::linear);
   --running_;
-  lagging_ = !read.view || runtime::clock::now() - began > patience_;
+  if (const auto ended = runtime::clock::now(); ended - began > patience_)
+    slow_at_ = ended;
+  else if (read.view && slow_at_ && ended - *slow_at_ > lag_recovery_time)
+    slow_at_.reset();
   if (read.view && has_secrets(*read.view))
     result.view = std::move(read.view);
   // The store has sent the changes up to this view to the actor, but its response can overtake them. The marker cannot, so

@@ -10,6 +10,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 
 namespace holdfast::api {
 
@@ -53,7 +54,8 @@ private:
   std::shared_ptr<round> next_; ///< has not begun, so reads may still join it
   std::size_t running_ = 0;
   std::deque<std::pair<std::shared_ptr<round>, confirmed_read>> awaiting_marker_;
-  bool lagging_ = false;        ///< the last round took longer than `patience_`
+  std::optional<runtime::clock::time_point> slow_at_; ///< of the last slow round, while this member lags
+  runtime::clock::time_point last_start_;
   msg::object_ref open_secret_; ///< the record that has_secrets() last found readable
 };
 

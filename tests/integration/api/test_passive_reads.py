@@ -115,6 +115,9 @@ def test_lagging_member_forwards(cluster):
         equal(put_key(writer, "lagging", b"new"), 200)
         equal(get(reader, "kv/lagging"), (200, b"new"))
         equal(forwarded(active, lambda: equal(get(reader, "kv/lagging"), (200, b"new"))), 20)
+    # One fast round, as between two syncs of a slow disk, does not end the forwarding.
+    wait_for(lambda: get(reader, "kv/lagging?consistency=local") == (200, b"new"), 10, "the member to catch up")
+    equal(forwarded(active, lambda: get(reader, "kv/lagging")), 20)
     wait_local(active, reader, "kv/lagging")
 
 
