@@ -115,7 +115,7 @@ awaitable<call_ptr> server::parse(const rpc_ptr& call, msg::shared_text bytes) {
       &request, pb::Request::descriptor()->FindFieldByNumber(call->what->request_field));
   const auto how = call->headers.how;
   const std::function<void()> work = [&] {
-    decode(bytes, how, target);
+    decode(bytes.substr(), how, target);
     validate(request);
   };
   co_await shared_.compute(call->user(), work);
@@ -208,7 +208,7 @@ runtime::task server::serve_information(rpc& call) {
     throw status(errors::request_too_large);
   pb::AlarmRequest alarm;
   if (call.what->handler == service::alarm)
-    decode(bytes, call.headers.how, alarm);
+    decode(bytes.substr(), call.headers.how, alarm);
   if (alarm.action() == pb::AlarmRequest::ACTIVATE)
     throw status(
         code::unimplemented,
@@ -226,7 +226,7 @@ runtime::task server::serve_information(rpc& call) {
 runtime::task server::serve_login(rpc& call) {
   const auto bytes = co_await call.sole_message();
   pb::AuthenticateRequest request;
-  decode(bytes, call.headers.how, request);
+  decode(bytes.substr(), call.headers.how, request);
   if (shared_.role.has_leader() && !shared_.role.follows_in_pair())
     co_await shared_.source.confirmed(runtime::clock::now() + account_delay);
   const auto state = co_await shared_.source.read(msg::consistency::local);

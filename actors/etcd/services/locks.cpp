@@ -158,7 +158,7 @@ private:
   awaitable<Request> parse() {
     const auto bytes = co_await call_->sole_message();
     Request request;
-    const std::function<void()> work = [&] { decode(bytes, call_->headers.how, request); };
+    const std::function<void()> work = [&] { decode(bytes.substr(), call_->headers.how, request); };
     co_await shared_.compute(call_->user(), work);
     co_return request;
   }

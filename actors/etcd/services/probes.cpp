@@ -91,7 +91,7 @@ runtime::task serve_grpc_health(context& shared, rpc& call) {
   using health = pb::HealthCheckResponse;
   const auto bytes = co_await call.sole_message();
   pb::HealthCheckRequest request;
-  decode(bytes, encoding::grpc, request);
+  decode(bytes.substr(), encoding::grpc, request);
   if (!request.service().empty() && !call.what->streams())
     throw status(code::not_found, "unknown service: leave its name empty");
   for (health response; !call.is_over();) {

@@ -32,7 +32,7 @@ std::string delta_for(const msg::mutation& put, const msg::transaction& tx, cons
   };
   if (stored == nullptr || !put.json || std::ranges::none_of(tx.preconditions, requires_stored))
     return {};
-  auto delta = msg::make_delta((*stored)->json, *put.json);
+  auto delta = msg::make_delta((*stored)->json, put.json->substr());
   if (delta.size() > put.json->size() / 2)
     delta.clear();
   return delta;
