@@ -60,7 +60,8 @@ compaction_decision decide_compaction(const log_facts& facts, const compaction_l
     return compaction_decision::cut_for_entries;
   if (facts.clear_texts_due)
     return compaction_decision::cut_for_clear_texts;
-  const bool above_ratio = facts.log_bytes / limits.ratio > facts.last_snapshot_bytes;
+  const auto replay_cost = facts.log_bytes + facts.log_changes * limits.bytes_a_change;
+  const bool above_ratio = std::min(facts.log_bytes, replay_cost / limits.ratio) > facts.last_snapshot_bytes;
   return facts.log_bytes > limits.floor_bytes && above_ratio ? compaction_decision::cut_for_size
                                                              : compaction_decision::wait;
 }

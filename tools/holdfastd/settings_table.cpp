@@ -347,7 +347,7 @@ constexpr auto rows = std::to_array<option_row>({
      "none: one thread does both",
      take_threads},
     {"--log-limit", "", "RS_LOG_LIMIT", kind::text, "SIZE", "64MiB", "Node",
-     "compact the log once it exceeds both SIZE and the last snapshot",
+     "compact the log once it exceeds both SIZE and one to four times the last snapshot",
      take_size<&settings::log_limit>},
     {"--memory-budget", "", "RS_MEMORY_BUDGET", kind::text, "SIZE", "auto", "Node",
      "most memory for stored data; auto is a third of what the host or cgroup has beyond 64MiB", take_memory_budget},

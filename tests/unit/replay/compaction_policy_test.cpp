@@ -24,9 +24,22 @@ TEST_CASE("WAL-05 a log below the floor is never cut for its size") {
   CHECK(decide_compaction(facts(64 * mib + 1, 0)) == decision::cut_for_size);
 }
 
-TEST_CASE("WAL-05 a log is cut when it exceeds the last snapshot") {
-  CHECK(decide_compaction(facts(100 * mib, 100 * mib)) == decision::wait);
-  CHECK(decide_compaction(facts(100 * mib + 1, 100 * mib)) == decision::cut_for_size);
+TEST_CASE("WAL-05 a log is cut when it is several times the last snapshot") {
+  CHECK(decide_compaction(facts(400 * mib, 100 * mib)) == decision::wait);
+  CHECK(decide_compaction(facts(400 * mib + 4, 100 * mib)) == decision::cut_for_size);
+}
+
+TEST_CASE("a log of small changes is compacted earlier, but not before it exceeds the last snapshot") {
+  const auto with_changes_of = [](std::uint64_t change_bytes, std::uint64_t log_bytes) {
+    auto f = facts(log_bytes, 100 * mib);
+    f.log_changes = log_bytes / change_bytes;
+    return decide_compaction(f);
+  };
+  CHECK(with_changes_of(100, 100 * mib) == decision::wait);
+  CHECK(with_changes_of(100, 101 * mib) == decision::cut_for_size);
+  CHECK(with_changes_of(1024, 199 * mib) == decision::wait);
+  CHECK(with_changes_of(1024, 201 * mib) == decision::cut_for_size);
+  CHECK(with_changes_of(16384, 370 * mib) == decision::wait);
 }
 
 TEST_CASE("many small entries are cut for their number") {
