@@ -40,6 +40,7 @@ class Guide:
         self.image_builder = f"cp -r {installer}"
         self.sections = read_sections()
         self.unused = set(self.sections)
+        self.exported = {}  # the reader stays in one shell, but each section here gets a new one
 
     def commands(self, heading):
         self.unused.discard(heading)
@@ -55,10 +56,11 @@ class Guide:
 
     def shell(self, server, commands, typed="", timeout=DEADLINE):
         *prefix, cli = server.command()
-        variables = {"PATH": f"{os.path.dirname(cli)}:{os.environ['PATH']}"}
+        variables = {"PATH": f"{os.path.dirname(cli)}:{os.environ['PATH']}", **self.exported}
         done = subprocess.run([*prefix, "bash", "-euo", "pipefail", "-c", "apt-get() { :; }\n" + commands], cwd=self.site.folder,
                               env=variables, input=typed, capture_output=True, text=True, timeout=timeout)
         expect(done.returncode == 0, f"exit code {done.returncode} on {server.name} in:\n{commands}\n{done.stdout}{done.stderr}")
+        self.exported |= re.findall(r"^export (\w+)=(\w+)$", commands, re.M)
         return done.stdout
 
     def run(self, heading, server, name=NAME, mac=MAC, **options):
