@@ -100,9 +100,11 @@ share() { # one part in so many, at most
 
 step() { # command…, counted for the part $kind
   local status=0
-  "$@" || status=$?
+  PYTHONUNBUFFERED=1 "$@" 2>&1 | tee "$output" || status=$?
   case $status in
-    0) passed[$kind]=$((${passed[$kind]:-0} + 1)) ;;
+    0) # a step that passes has a line for each test in it that was skipped
+      passed[$kind]=$((${passed[$kind]:-0} + 1))
+      skipped[$kind]=$((${skipped[$kind]:-0} + $(grep -cE '^skipped(:| in )' "$output" || true))) ;;
     77) skipped[$kind]=$((${skipped[$kind]:-0} + 1)) ;;
     *) failed="HOLDFAST_SOAK=1 $* (exit code $status)"; exit 1 ;;
   esac
@@ -157,7 +159,11 @@ slopes() {
   step python3 tests/soak/slope_check.py "$daemon" "$cli" --minutes "$((part / 60))"
 }
 
-suite() { step env HOLDFAST_TEST_DISK=1 meson test -C "$build" --no-rebuild --print-errorlogs --timeout-multiplier 20 "$@"; }
+suite() { # options of meson test
+  step env HOLDFAST_TEST_DISK=1 meson test -C "$build" --no-rebuild --print-errorlogs --timeout-multiplier 20 "$@"
+  passed[$kind]=$((passed[$kind] - 1)) # the summary counts instead, because it names the skipped tests
+  step python3 tools/test_summary.py "$build/meson-logs/testlog.json"
+}
 
 run_part() {
   kind=$1
@@ -238,6 +244,7 @@ fill_the_time() {
 
 closing() {
   local status=$? file name never=() unreached=() counts=()
+  rm -f "$output"
   for name in ${chosen[*]:-$(names 1)}; do
     if [ -n "${passed[$name]:-}${skipped[$name]:-}" ]; then
       counts+=("$name ${passed[$name]:-0} passed ${skipped[$name]:-0} skipped,")
@@ -267,6 +274,7 @@ for name in ${chosen[*]:-all}; do
   esac
 done
 begun=$SECONDS
+output=$(mktemp) # of the current step
 trap closing EXIT
 trap 'exit 130' INT TERM
 if by_name; then

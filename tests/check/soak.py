@@ -30,14 +30,14 @@ STUBS = {
     "tools/sanitize.sh": "",
     "tools/races.sh": "",
     "tests/package/fresh_root.sh": "",
-    "tests/isolate.sh": "",
+    "tests/isolate.sh": 'case $* in *unequal*) echo "skipped: no btrfs" >&2; echo "skipped: no loop device" ;; esac\n',
     "bin/meson": "",
     "subprojects/raft/mutants/run.sh": SLEEP,
     "subprojects/wal/mutants/run.sh": SLEEP,
     "tests/mutants/run.py": SLEEP,
     "build/release/subprojects/raft/sim/raft_sim": SLEEP,
     "build/release/tools/chaos/holdfast-chaos": CHAOS,
-    "bin/python3": 'case $1 in *slope_check.py) exit ;; esac\nshift\n' + SLEEP,  # runs kill9.py too
+    "bin/python3": 'case $1 in *slope_check.py) exit ;; *test_summary.py) echo "skipped in a test: no root" ;; esac\nshift\n' + SLEEP,  # runs kill9.py too
 }
 
 
@@ -93,6 +93,9 @@ def main():
     code, text, calls, _ = soak(source, "0.001 all", "very-long", shorter=())
     assert code == 0 and " 0 parts and 0 scenarios not reached, no failure" in text, text
     assert "build.sh release" in calls and "fresh_root.sh" in calls and "run.sh --for" not in calls, calls
+
+    code, text, _, _ = soak(source, "space upgrades agent", "one")
+    assert code == 0 and "space 1 passed 2 skipped, upgrades 1 passed 1 skipped, agent 1 passed 0 skipped" in text, text
 
     assert soak_usage(source, "never") == 2 and soak_usage(source, "0") == 2
     print("soak.sh keeps to its time")
