@@ -150,8 +150,7 @@ void feed::take_direct(connection& from, const received& one) {
   const line& told = *one.told;
   if (told.text("Node") != from.to.id) {
     if (told.kind() == "hello")
-      lose_direct(from, "another node responds at " + from.to.url +
-                            "; a member of 0.1.0, which has no console, forwards the request");
+      lose_direct(from, "another node responds at " + from.to.url);
     return;
   }
   if (told.kind() == "hello" && !std::exchange(from.greeted, true))

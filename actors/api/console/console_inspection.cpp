@@ -43,6 +43,8 @@ awaitable<void> console_session::send_chains(const console_command& command) {
   for (const auto& member : members_) {
     auto& reports = waiting_[member.consensus_id];
     reports.name = member.name;
+    if (const auto link = relays_.find(member.consensus_id); link != relays_.end())
+      reports.lacks_command = link->second->refusal.contains("Do must be");
     if (reports.actors.empty())
       silent.push_back(member.name);
   }
@@ -50,11 +52,15 @@ awaitable<void> console_session::send_chains(const console_command& command) {
       protocol::explain_waits(waiting_, health ? health->findings : std::vector<msg::finding_change>());
   if (!relays_others_) // it has not asked them
     std::erase_if(chains, [this](const auto& one) { return one.steps.front().member != out_.self.id; });
+  constexpr std::size_t most_chains = 48;
+  const std::uint64_t left_out = chains.size() - std::min(chains.size(), most_chains);
+  chains.resize(chains.size() - left_out);
   if (auto view = with_.system.shared.store.at_once(msg::consistency::local);
       view && relays_others_ && with_.client_waits)
     std::ranges::move(co_await with_.client_waits(std::move(view)), std::back_inserter(chains));
   msg::json_object line;
-  json::field_writer{line.writer()}("Id", command.id, "Unreported", silent, "Chains", chains);
+  json::field_writer{line.writer()}("Id", command.id, "Unreported", silent, "Chains", chains, "LeftOut",
+                                    left_out);
   out_.send("waits", line.take());
   waiting_.clear();
 }

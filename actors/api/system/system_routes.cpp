@@ -19,13 +19,23 @@ namespace {
 
 using boost::asio::awaitable;
 
-awaitable<net::http_response> get_actors(request_context&, system_services& with) {
-  const auto rows = co_await with.node.actors();
+/// The supervisor lists at least itself, so an empty list means that it has not responded.
+awaitable<std::vector<msg::actor_row>> listed_actors(request_context& ctx, system_services& with) {
+  auto rows = co_await with.node.actors();
+  if (rows.empty())
+    throw api_error({"actors", "", ctx.head().method_name,
+                     {"The supervisor of this node does not respond: try again, and see holdfast status"},
+                     http_status::service_unavailable});
+  co_return rows;
+}
+
+awaitable<net::http_response> get_actors(request_context& ctx, system_services& with) {
+  const auto rows = co_await listed_actors(ctx, with);
   co_return json_response(actors_json(rows, with.rates.per_second(rows, with.shared.now().ms)));
 }
 
 awaitable<net::http_response> get_actor(request_context& ctx, system_services& with) {
-  const auto rows = co_await with.node.actors();
+  const auto rows = co_await listed_actors(ctx, with);
   const auto rates = with.rates.per_second(rows, with.shared.now().ms);
   for (std::size_t at = 0; at < rows.size(); ++at) {
     if (rows[at].name != ctx.param("name"))

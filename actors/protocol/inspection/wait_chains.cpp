@@ -10,7 +10,6 @@ namespace {
 
 constexpr std::int64_t notable_wait_ms = 100;
 constexpr std::uint64_t notable_rate = 50; ///< requests per second
-constexpr std::size_t most_chains = 48;
 constexpr std::size_t most_steps = 12;
 
 std::string duration_text(std::int64_t ms) {
@@ -67,7 +66,6 @@ public:
       (causes.insert(visited.back()).second ? out : repeated).push_back(std::move(chain));
     }
     std::ranges::move(repeated, std::back_inserter(out));
-    out.resize(std::min(out.size(), most_chains));
     return out;
   }
 
@@ -145,6 +143,9 @@ private:
       return add_step({&id, &absent}, &id,
                       member == cluster_.end() ? "is not on a known member"
                                                : "is not enabled on this member");
+    if (member->second.lacks_command)
+      return add_step({&id, &absent}, &member->second,
+                      "did not report: the member runs a release before 0.5.0");
     if (const auto* link = bad_link_of(id))
       return add_step({&id, &absent}, &member->second, "did not report: " + link->what);
     const bool linked = std::ranges::any_of(cluster_, [&](const auto& other) {
@@ -152,9 +153,8 @@ private:
       return peer != nullptr && peer->status == "running";
     });
     add_step({&id, &absent}, &member->second,
-             linked
-                 ? "did not report, but is connected: it is overloaded or frozen, or runs an earlier release"
-                 : "did not report: the member is unreachable or runs an earlier release");
+             linked ? "did not report, but is connected: it is overloaded or frozen"
+                    : "did not report: the member is unreachable");
   }
 
   /// Follows the task that does the work. If that is unknown or waits for an unnamed event, the actor's own wait says

@@ -11,11 +11,12 @@ namespace holdfast::protocol {
 struct member_reports {
   std::string name;
   std::vector<actor_report> actors{}; ///< empty: the member did not report
+  bool lacks_command = false;         ///< its release does not know `why`
 };
 using cluster_reports = std::map<std::string, member_reports>; ///< by ConsensusID
 
 /// One chain for each request, task and actor that is held up, unless it is part of another chain, and one for each user
-/// with a high request rate. At most 48, the longest chains first. The findings about links precede them, and explain the waits
+/// with a high request rate. The longest chains come first. The findings about links precede them, and explain the waits
 /// that end at a member with such a link.
 [[nodiscard]] std::vector<wait_chain> explain_waits(const cluster_reports& cluster,
                                                     const std::vector<msg::finding_change>& findings = {});

@@ -363,6 +363,13 @@ TEST_CASE("architecture §9 the actor tree, and the superuser's hand on it") {
   CHECK(text.body.find("holdfast_objects{prefix=\"users\"} 1\n") != std::string::npos);
 }
 
+TEST_CASE("a supervisor that does not respond is not reported as an empty list of actors") {
+  system_world world;
+  world.node->rows.clear();
+  CHECK(world.get("system/actors").status == 503);
+  CHECK(world.get("system/actors/replay").status == 503);
+}
+
 TEST_CASE("what grows with use has a number among the metrics") {
   system_world world;
   const auto text = world.get("/metrics").body;

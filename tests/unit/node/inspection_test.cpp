@@ -50,6 +50,9 @@ TEST_CASE("a task that waits for an unnamed event is explained by the actor's bl
 TEST_CASE("a member without a report is a cause, and differs from one without the actor") {
   cluster_reports cluster{{"1", {"one", {running_actor("peer:two")}}}, {"2", {"two"}}};
   CHECK(explain_waits(cluster).at(0).steps.back().text.starts_with("did not report, but is connected"));
+  CHECK_FALSE(explain_waits(cluster).at(0).steps.back().text.contains("release"));
+  cluster["2"].lacks_command = true;
+  CHECK(explain_waits(cluster).at(0).steps.back().text.ends_with("runs a release before 0.5.0"));
   cluster["2"].actors = {running_actor("etcd", {{"a response", -1, "etcd", "1"}})};
   CHECK(explain_waits(cluster).at(0).steps.back().text == "is not enabled on this member");
 }
@@ -74,7 +77,7 @@ TEST_CASE("many victims of one cause do not hide another") {
   const std::vector victims(100, blocked_task("PUT", {"a response", 900, "replay"}));
   const auto chains =
       chains_of({running_actor("api", {}, victims), stalled, running_actor("vip", {{"a script", -1}})});
-  REQUIRE(chains.size() == 48);
+  REQUIRE(chains.size() == 101);
   CHECK(chains[0].steps.back().text == "has handled no message for 2.0 s, with 3 queued");
   CHECK(chains[1].steps.back().text == "waits for a script");
 }

@@ -67,6 +67,9 @@ screen below_waits(const scene& now, const row* chosen, int) {
   for (const auto& one : wait_list(now).rows)
     if (chosen == nullptr || one.key == chosen->key)
       append(out, chain_lines(now, one));
+  for (const auto& of : now.seen.members())
+    if (of.waits && of.waits->whole("LeftOut") > 0)
+      out.emplace_back(fmt::format("{} further waits are not shown.", of.waits->whole("LeftOut")));
   return out;
 }
 

@@ -112,6 +112,7 @@ export const waits = {
   draw(state) {
     const found = state.lines?.[0];
     const none = !model.hello.MayControl ? 'Only superusers can see waits.' : found ? 'Nothing has been waiting for 100 ms or more.' : 'Loading…';
-    return [problem(state.refusal), found?.Chains.length ? found.Chains.map(chain) : section('Waits', null, empty(none))];
+    return [problem(state.refusal), found?.Chains.length ? found.Chains.map(chain) : section('Waits', null, empty(none)),
+      found?.LeftOut > 0 && empty(`${found.LeftOut} further waits are not shown.`)];
   },
 };
