@@ -67,6 +67,7 @@ awaitable<contact_result> make_contact(boost::asio::any_io_executor executor, co
   const auto met = co_await client.send(where, std::move(first), contact_limit, longest_contact_answer);
   rapidjson::Document doc;
   out.error = read_contact_answer(met, doc);
+  out.wrong_token = !met.failure && (met.status == 401 || met.status == 403);
   if (!out.error.empty())
     co_return out;
   facts.active_nonce = msg::text_at(doc, "Nonce");
@@ -74,6 +75,7 @@ awaitable<contact_result> make_contact(boost::asio::any_io_executor executor, co
   if (!contact_holds(token->secret, contact_side::active, facts, msg::text_at(doc, "Proof"))) {
     out.error = "the node at " + wish.url +
                 " was started with another --ha-token, or the connection is being intercepted";
+    out.wrong_token = true;
     co_return out;
   }
   const auto theirs = msg::parse_fence(msg::text_at(doc, "History")).value_or(msg::fence_record{});

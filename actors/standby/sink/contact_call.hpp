@@ -39,6 +39,7 @@ struct contact_result {
   std::string error; ///< for people; empty: it worked
   std::string node;  ///< ConsensusID of the active one
   pair_trust trust;
+  bool wrong_token = false; ///< the other node has responded, and has another token
 };
 boost::asio::awaitable<contact_result> make_contact(boost::asio::any_io_executor executor, contact_wish wish);
 

@@ -1,5 +1,6 @@
 #include "actors/standby/sink/source_link.hpp"
 
+#include "store/pair_refusal.hpp"
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/tasks.hpp"
 #include "actors/standby/sink/pair_certificate.hpp"
@@ -213,7 +214,8 @@ awaitable<std::string> source_link::state::connect_once(msg::sink_orders_ptr tar
       unknown = true; // its roots were replaced while this node was away, say: the token may open it again
     if (!no_contact.empty())
       co_return no_contact;
-    co_return opened.failure.message + (opened.body.empty() ? "" : ": " + opened.body.substr(0, most_quoted));
+    co_return (opened.status == 401 || opened.status == 403 ? std::string(msg::pair_refusal) : "") +
+        opened.failure.message + (opened.body.empty() ? "" : ": " + opened.body.substr(0, most_quoted));
   }
   if (closed)
     co_return std::string();
@@ -250,7 +252,7 @@ awaitable<std::string> source_link::state::meet(msg::sink_orders_ptr target, msg
   wish.record = {with.hostname, own->api_url, net::to_base64(key), target->purpose};
   auto made = co_await make_contact(with.executor, std::move(wish));
   if (!made.error.empty())
-    co_return made.error;
+    co_return (made.wrong_token && !own->roots.empty() ? std::string(msg::pair_refusal) : "") + made.error;
   if (closed)
     co_return std::string();
   auto error = co_await with.keep_trust(std::move(made.trust));

@@ -1,5 +1,6 @@
 // Findings about keys, and about the services of holdfast-run.
 #include "findings/findings_parts.hpp"
+#include "util/shell_word.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -43,9 +44,11 @@ void examine_etcd_quota(const std::vector<examined_member>& members, std::vector
   }
 }
 
-constexpr const char* service_down_remedy =
-    "see `journalctl -u holdfast-run@NAME` on its host; if it waits for its lock, `holdfast kv get "
-    "locks/NAME` shows the holder";
+std::string service_down_remedy(const std::string& name) {
+  return fmt::format(
+      "see `journalctl -u {}` on its host; if it waits for its lock, `holdfast kv get {}` shows the holder",
+      util::shell_word("holdfast-run@" + name), util::shell_word("locks/" + name));
+}
 
 /// Only a full report lists the services.
 bool lists_services(const examined_member& member) {
@@ -96,7 +99,7 @@ void examine_active_services(const examined_member& active, const std::vector<ex
     out.push_back({"service-down", severity::error, active.id,
                    fmt::format("is active, but runs only {} of its {} `where: active` services", own->running,
                                own->single),
-                   service_down_remedy});
+                   "`holdfast services` shows which, and why"});
 }
 
 } // namespace
@@ -120,6 +123,7 @@ void examine_services(const std::vector<examined_member>& members, std::vector<f
     std::vector<std::string> failures;
     std::vector<std::string> rejections;
     std::vector<std::string> waiting;
+    std::vector<std::string> waiting_remedies;
     std::vector<std::string> unstored;
     for (const auto& one : member.health.consensus.services) {
       const auto& name = one.name;
@@ -128,8 +132,10 @@ void examine_services(const std::vector<examined_member>& members, std::vector<f
         failing.push_back(name);
       if (one.failing)
         failures.push_back(fmt::format("service {} fails: {}", name, one.error));
-      else if (one.state == "waiting" && member.health.consensus.active_id == member.id)
+      else if (one.state == "waiting" && member.health.consensus.active_id == member.id) {
         waiting.push_back(fmt::format("is active, but service {} does not run: {}", name, one.error));
+        waiting_remedies.push_back(service_down_remedy(name));
+      }
       if (!one.storage_error.empty())
         unstored.push_back(fmt::format("service {}: {}", name, one.storage_error));
       if (!one.config_error.empty())
@@ -148,7 +154,7 @@ void examine_services(const std::vector<examined_member>& members, std::vector<f
         "correct the configuration; if it was rejected as a whole, the last good one stays in use");
     add("service-storage", severity::warning, "", unstored,
         "correct the cause before a failover, because the next member would lack these data");
-    add("service-down", severity::error, "", waiting, service_down_remedy);
+    add("service-down", severity::error, "", waiting, fmt::format("{}", fmt::join(waiting_remedies, "; ")));
     if (!member.observer && lists_services(member))
       add("service-missing", severity::warning, "lacks services that other members have: ", missing,
           fmt::format(

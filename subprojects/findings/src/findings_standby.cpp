@@ -1,4 +1,5 @@
 #include "findings/findings_parts.hpp"
+#include "store/pair_refusal.hpp"
 #include "util/shell_word.hpp"
 
 #include <fmt/format.h>
@@ -22,7 +23,10 @@ public:
     look_at_diverged();
     if (const auto& trouble = pair_.trouble; !trouble.empty())
       add("standby-trouble", severity::warning, trouble,
-          "follow the advice in the finding; `holdfast system standby` shows each node's view of the pair");
+          (pair_.role != "active" && pair_.state == "Connecting"
+               ? "this node reconnects by itself once the active node runs, can be reached and accepts it"
+               : "correct the cause that the finding names") +
+              std::string("; `holdfast system standby` shows each node's view of the pair"));
   }
 
 private:
@@ -99,6 +103,12 @@ private:
     else if (role == "promoting" || role == "diverged")
       add("standby-trouble", severity::warning, "is changing role: " + role,
           "wait a few seconds; if this persists, check its log for the last standby_step");
+    else if (pair_.state == "Connecting" && pair_.trouble.starts_with(msg::pair_refusal))
+      add("standby-no-active", severity::error,
+          "is not accepted by the node at " + active + ": it was removed, or their tokens differ",
+          "if this node was removed, stop it, use ha reset and delete its RS_HA_* settings. Otherwise give both "
+          "nodes the same RS_HA_TOKEN and restart them. Only if the other node has lost its data, stop that one "
+          "and run on this node: holdfast system active");
     else if (pair_.state == "Connecting" &&
              std::ranges::count(member_.health.errors, "log_space", &msg::error_report::event) == 0) // else it has left by itself
       add("standby-no-active", severity::error,

@@ -60,9 +60,10 @@ private:
     if (ends == 0)
       return;
     const auto life = made != 0 && ends > made ? ends - made : usual_root_life_s;
-    const std::string remedy = "bring up an active node, which rotates the roots within seconds; if there is "
-                               "one, check its clock and its log (trust_clock, trust_root_late). Members of "
-                               "version 0.1.0 do not rotate roots: upgrade them";
+    std::string remedy = "bring up an active node, which rotates the roots within seconds; if there is "
+                         "one, check its clock and its log (trust_clock, trust_root_late)";
+    if (std::ranges::any_of(answering_, [](const auto* one) { return dates_of(*one).newest_root_ends == 0; }))
+      remedy += ". Members of version 0.1.0 do not rotate roots: upgrade them";
     if (ends <= now_s_)
       add("trust-late", severity::error, "", "the cluster's newest root CA has expired", remedy);
     else if (ends - now_s_ < life / 3)

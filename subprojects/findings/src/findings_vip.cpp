@@ -48,8 +48,9 @@ private:
       explained_ = true;
       add("address-unfit", severity::error,
           "the virtual IP guard is dead or not ready; this member cannot be active",
-          "the guard restarts automatically within a second; if the log shows vip_keeper_gone, restart the "
-          "daemon");
+          "the guard restarts automatically within a second. If this lasts, the process holdfast-keeper on its "
+          "host is stopped or hangs: resume it, or kill it and holdfast-guard. If the log shows "
+          "vip_keeper_gone, restart the daemon");
     } else if (const auto deaths = guard.restarts; deaths > 0) {
       add("address-history", severity::note,
           fmt::format("its guard died {} times since the start and was replaced", deaths),
