@@ -109,6 +109,11 @@ awaitable<std::string> tree_adopter::adopt(std::string path) {
     co_return "the store does not respond";
   auto trouble = co_await forget_named(view);
   auto found = co_await find(view, path);
+  if (found.empty() && slash != std::string::npos) {
+    const bool exists = co_await is_tracked_or_directory(view, path);
+    if (!exists)
+      co_return "there is no regular file or directory " + path + " in the file root of the active member";
+  }
   if (!found.empty())
     found = co_await leave_out_changing(view, path, std::move(found), trouble);
   for (std::size_t at = 0; at < found.size() && !facts_.closed;) {
@@ -126,6 +131,17 @@ awaitable<std::string> tree_adopter::adopt(std::string path) {
   if (!found.empty())
     poke_();
   co_return trouble;
+}
+
+awaitable<bool> tree_adopter::is_tracked_or_directory(msg::view_ptr view, std::string path) {
+  const auto name = name_of_path(path);
+  if (view->get(name.prefix, name.key) || view->get(name.prefix, name.key + '/'))
+    co_return true;
+  auto look = [&disk = disk_, path = std::move(path)] {
+    const auto entry = disk.look(path);
+    return entry && entry->what == disk_entry::kind::directory;
+  };
+  co_return co_await worker_.run(work_lane::urgent, std::move(look));
 }
 
 /// As new as the log: the client that asks may just have deleted one of these names.
