@@ -80,7 +80,7 @@ function tiles() {
     !active && reportedActive() ? tile('Active member', reportedActive().name,
       reportedRole(reportedActive()) ? 'its older release reports no details' : `unreachable from ${model.hello.Name}`) : tile('Active member', active?.name ?? 'none',
       !active ? 'writes unavailable' : active.node.ActiveSinceMs > 0 ? `for ${span(now() - active.node.ActiveSinceMs)}` : `in term ${active.node.Term}`, !active && 'error'),
-    tile('Writes per second', count(active?.node.Writes), `and ${count(present.reduce((sum, one) => sum + (one.node.Reads ?? 0), 0))} reads`),
+    tile('Writes per second', count(active?.node.Writes), `and ${count(present.reduce((sum, one) => sum + (one.node.Reads ?? 0), 0))} reads/s`),
     tile('Write latency, p99', latency(slowest), slowest ? `sync ${latency(active?.node.SyncP99Us)}` : 'no recent writes'));
 }
 
