@@ -1,6 +1,5 @@
 // files, isos: the verbs of the existing client (contract §9), and how far the members are with their copies. Also
 // upload and download of plugin_providers.
-#include "store/file_path.hpp"
 #include "tools/client/file_download.hpp"
 #include "tools/client/file_upload.hpp"
 #include "tools/client/folder_sync.hpp"
@@ -21,8 +20,6 @@
 namespace holdfast::cli {
 
 namespace {
-
-constexpr const char* files_status_path = "system/consensus/files";
 
 struct file_words {
   std::string item;
@@ -353,85 +350,6 @@ void wait_for_files(context& c, bool all, const std::string& limit) {
   }
 }
 
-std::string order_text(const std::string& verb, const std::string& path) {
-  document out{rapidjson::kObjectType};
-  auto& alloc = out.GetAllocator();
-  out.AddMember("Verb", value{verb.c_str(), alloc}, alloc);
-  out.AddMember("Path", value{path.c_str(), alloc}, alloc);
-  return to_compact(out);
-}
-
-/// Has one member do it. One that is still at work after ten minutes says so, which is no error.
-void send_file_order(context& c, const value& peer, const std::string& verb, const std::string& path) {
-  const document answer =
-      session_with(c, peer, std::chrono::seconds(0))->send("POST", files_status_path, order_text(verb, path));
-  if (answer.IsString())
-    *c.out << text(peer, "ConsensusID") << ": " << answer.GetString() << "\n";
-}
-
-/// A line for each file at or below `path` that is lost, or that no member supplies for some seconds.
-std::string lost_files(context& c, const std::string& path) {
-  constexpr int most_looks = 20;
-  const auto unpacked = "isos/" + std::string(msg::unpacked_directory);
-  for (int look = 1;; ++look) {
-    const document status = c.server().get(files_status_path);
-    const auto lines = [&](const char* list, const char* state, const std::string& reported) {
-      std::string out;
-      for_each_in(status, list, [&](const value& one) {
-        const std::string name = one.IsString() ? one.GetString() : "";
-        const auto head = "\nthe content of " + name + " is ";
-        if ((path.empty() || name == path || name.starts_with(path + '/')) && !name.starts_with(unpacked) &&
-            reported.find(head) == std::string::npos)
-          out += head + state;
-      });
-      return out;
-    };
-    auto out = lines("Lost", "lost: no copy is left. Upload it again, or delete it", "");
-    const auto missing = lines(
-        "MissingNames", "missing, and no member has supplied a copy. Check holdfast files status, or upload it again", out);
-    if (missing.empty() || look == most_looks) {
-      out += number(status, "PullRate") == 0 ? missing : "";
-      return out.empty() ? out : out.substr(1);
-    }
-    c.server().pause(std::chrono::milliseconds(500));
-  }
-}
-
-/// Each member looks at its own copy.
-void verify_files(context& c, const std::string& path) {
-  std::string failed;
-  const document peers = c.server().members();
-  for (const auto& peer : peers.GetArray()) {
-    try {
-      send_file_order(c, peer, "verify", path);
-    } catch (const failure& why) {
-      failed += (failed.empty() ? "" : "\n") + text(peer, "ConsensusID") + ": " + why.what();
-    }
-  }
-  try { // members report only how many copies were corrupt
-    if (const auto lost = lost_files(c, path); !lost.empty())
-      failed += (failed.empty() ? "" : "\n") + lost;
-  } catch (const failure&) {
-    if (failed.empty())
-      throw;
-  }
-  if (!failed.empty())
-    throw failure{failed};
-}
-
-/// The active member alone takes files in.
-void adopt_file(context& c, const std::string& path) {
-  const document active = c.server().get("system/consensus/active");
-  const document peers = c.server().members();
-  for (const auto& peer : peers.GetArray()) {
-    if (!active.IsString() || text(peer, "ConsensusID") != active.GetString())
-      continue;
-    send_file_order(c, peer, "adopt", path);
-    return;
-  }
-  throw failure{"no member is active now; try again"};
-}
-
 void add_file_upkeep(CLI::App& group, const std::string& prefix, context& c) {
   group.add_subcommand("status", "show each member's stored files, missing files and free space")
       ->callback([&c] { show_files_status(c); });
@@ -440,16 +358,7 @@ void add_file_upkeep(CLI::App& group, const std::string& prefix, context& c) {
   wait->add_flag("--all", w->flag, "wait for all members");
   wait->add_option("time", w->item, "timeout, such as 30s or 10m; a bare number is seconds");
   wait->callback([w, &c] { wait_for_files(c, w->flag, w->item); });
-  auto v = std::make_shared<file_words>();
-  auto* check =
-      group.add_subcommand("verify", "verify the checksums on all members and repair corrupt copies");
-  check->add_option("item", v->item, "verify only this file");
-  check->callback([v, prefix, &c] { verify_files(c, v->item.empty() ? "" : join(prefix, v->item)); });
-  auto a = std::make_shared<file_words>();
-  auto* take =
-      group.add_subcommand("adopt", "replicate an untracked file from the active member's file root");
-  take->add_option("item", a->item)->required();
-  take->callback([a, prefix, &c] { adopt_file(c, join(prefix, a->item)); });
+  add_file_orders(group, prefix, c);
 }
 
 void add_file_group(CLI::App& app, const std::string& prefix, context& c) {
