@@ -66,6 +66,19 @@ def test_exit_codes(site):
         equal(host.show("Runnable"), script == "exit 0")
 
 
+def test_wait_reports_a_failed_job(site):
+    host = site.host(Tasks=[site.task("#!/bin/sh\nexit 1")])
+    host.work(status=1)
+    wait = ("machines", "wait", host.uuid, "WorkflowComplete", "true")
+    code, out, said = site.cli.run(site.node, *wait, "2")
+    equal((code, out, said.count("has failed")), (0, "timeout\n", 1))
+    code, out, said = site.cli.run(site.node, *wait, "1h", "--stop-on-failure")
+    equal((code, out), (1, ""))
+    contains(site.cli.run(site.node, *said.split("See why: holdfast ")[1].split())[1], "Log for Job")
+    site.node.client().call("PATCH", f"machines/{host.uuid}", [{"op": "replace", "path": "/Runnable", "value": True}])
+    equal(site.cli.run(site.node, *wait, "1", "--stop-on-failure"), (0, "timeout\n", ""))
+
+
 def test_early_end_of_a_task(site):
     for code, state in ((128, "finished"), (64, "incomplete"), (1, "failed")):
         scripts = [{"Name": "first", "Contents": f"#!/bin/sh\nexit {code}"}, {"Name": "second", "Contents": "#!/bin/sh\necho x >~/second"}]

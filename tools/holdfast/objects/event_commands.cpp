@@ -60,11 +60,11 @@ void add_event_commands(CLI::App& app, context& c) {
 
   auto* objects = app.add_subcommand("objects", "list the object types");
   objects->require_subcommand(1);
-  objects->add_subcommand("list", "list them")->callback([&c] { c.print(c.server().get("objects")); });
+  objects->add_subcommand("list", "list the object types")->callback([&c] { c.print(c.server().get("objects")); });
 
   auto* prefs = app.add_subcommand("prefs", "preferences");
   prefs->require_subcommand(1);
-  prefs->add_subcommand("list", "list them")->callback([&c] { c.print(c.server().get("prefs")); });
+  prefs->add_subcommand("list", "list all preferences")->callback([&c] { c.print(c.server().get("prefs")); });
   auto s = std::make_shared<event_words>();
   auto* set = prefs->add_subcommand("set", "set preferences: NAME VALUE [NAME VALUE …], or one JSON map");
   set->add_option("words", s->rest)->required();

@@ -9,7 +9,6 @@
 #include "tools/holdfast/objects/object_commands.hpp"
 #include "util/http_status.hpp"
 
-#include <chrono>
 #include <ostream>
 
 namespace holdfast::cli {
@@ -208,8 +207,7 @@ document read_changes(context& c, const std::string& prefix, const std::string& 
 void merge_changes(const context& c, document& object, const value& changes) {
   if (c.config.nulls == null_meaning::unset)
     for (const auto& name : cleared_fields(object, changes))
-      c.warnings()("null clears " + name + ", which release 0.3.0 left unchanged. Give --null clear to " +
-                   "confirm, or --null keep to leave such fields unchanged");
+      c.warnings()("null clears " + name + ". Give --null clear to confirm, or --null keep to leave such fields unchanged");
   merge(object, changes, object.GetAllocator());
 }
 
@@ -240,6 +238,7 @@ void add_patch(CLI::App& group, const object_kind& kind, context& c) {
   const std::string key = kind.key                ? kind.key
                           : prefix == "templates" ? "ID"
                           : prefix == "jobs"      ? "Uuid"
+                          : prefix == "leases" || prefix == "reservations" ? "Addr"
                                                   : "Name";
   verb->callback([w, prefix, key, &c] {
     if (!c.config.reference.empty())
@@ -279,47 +278,6 @@ void add_destroy(CLI::App& group, const object_kind& kind, context& c) {
 const value* field_of(const value& object, const std::string& name) {
   const auto found = object.FindMember(name.c_str());
   return found == object.MemberEnd() ? nullptr : &found->value;
-}
-
-/// `wait`: long polls on the ETag, so the server decides when to wake us; no polling loop, no sleep.
-std::string wait_for_field(context& c, const std::string& path, const words& w) {
-  using clock = std::chrono::steady_clock;
-  const document wanted = word_to_json(w.second);
-  const auto deadline =
-      clock::now() + std::chrono::milliseconds{duration_ms(w.third.empty() ? "86400" : w.third)};
-  std::string etag;
-  for (;;) {
-    request what;
-    what.path = path;
-    const auto left = std::chrono::duration_cast<std::chrono::seconds>(deadline - clock::now()).count();
-    if (!etag.empty()) {
-      if (left <= 0)
-        return "timeout";
-      what.headers.emplace_back("If-None-Match", etag);
-      what.headers.emplace_back("Prefer", "wait=" + std::to_string(std::min<long long>(left, 300)) + "s");
-    }
-    const reply answer = c.server().call(std::move(what));
-    if (answer.status != http_status::not_modified) {
-      etag = answer.header("etag");
-      const document object = parse_json(answer.body, "the response");
-      const value* now = object.IsObject() ? field_of(object, w.first) : nullptr;
-      if (now != nullptr && (*now == wanted || (now->IsString() && w.second == now->GetString())))
-        return "complete";
-    }
-    if (etag.empty())
-      throw failure{"the server sends no ETag for " + path + ", so its changes cannot be waited for"};
-  }
-}
-
-void add_wait(CLI::App& group, const object_kind& kind, context& c) {
-  auto w = std::make_shared<words>();
-  auto* verb = group.add_subcommand("wait", "wait until a field has a value; prints complete or timeout");
-  verb->add_option("id", w->id, "its key")->required();
-  verb->add_option("field", w->first, "the field")->required();
-  verb->add_option("value", w->second, "the value to wait for")->required();
-  verb->add_option("timeout", w->third, "seconds, or a duration such as 5m (default: a day)");
-  const std::string prefix = kind.prefix;
-  verb->callback([w, prefix, &c] { c.print_text(wait_for_field(c, join(prefix, w->id), *w), "\n"); });
 }
 
 void add_meta(CLI::App& group, const object_kind& kind, context& c) {
@@ -414,7 +372,7 @@ void add_object_commands(CLI::App& app, context& c) {
         add_create(*group, kind, c);
       add_update(*group, kind, c);
       add_patch(*group, kind, c);
-      add_wait(*group, kind, c);
+      add_wait_command(*group, kind, c);
     }
     if (std::string_view{kind.prefix} != "interfaces")
       add_destroy(*group, kind, c);

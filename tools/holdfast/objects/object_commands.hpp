@@ -16,6 +16,7 @@ struct object_kind {
 
 [[nodiscard]] const std::vector<object_kind>& object_kinds();
 void add_object_commands(CLI::App& app, context& c);
+void add_wait_command(CLI::App& group, const object_kind& kind, context& c);
 void add_parameter_commands(CLI::App& group, const object_kind& kind, context& c);
 void add_machine_commands(CLI::App& group, const object_kind& kind, context& c);
 void add_user_commands(CLI::App& group, context& c);
