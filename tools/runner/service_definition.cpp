@@ -225,7 +225,7 @@ void apply_dnsmasq(const value& field, service_definition& out) {
                        });
   wanted.authoritative = authoritative.value_or(false);
   if (!authoritative)
-    out.warnings.emplace_back("dnsmasq is not authoritative, unlike in release 0.3.0. Add `authoritative: "
+    out.warnings.emplace_back("dnsmasq is not authoritative by default. Add `authoritative: "
                               "true` if it is the only DHCP server, or else `authoritative: false`");
   if (!std::ranges::all_of(wanted.listen, [](const std::string& ip) {
         return net::is_ip(ip) && net::same_family(ip, "0.0.0.0");

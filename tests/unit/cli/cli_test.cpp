@@ -291,6 +291,16 @@ TEST_CASE("a mistyped command or option gets a suggestion instead of the help pa
   CHECK(option.find("secret") == std::string::npos);
 }
 
+TEST_CASE("a rotation that is not done blames members only if some are behind") {
+  const auto error_for = [](const std::string& behind) {
+    const auto response = R"({"Done":false,"Behind":)" + behind + "}";
+    const std::string request = R"(POST /api/v3/system/consensus/rotate {"Now":false,"Tokens":false})";
+    return cli({"ha", "rotate"}, {{request, {200, {}, response}}}).err;
+  };
+  CHECK(error_for(R"(["a"])").contains("members listed as Behind"));
+  CHECK(error_for("[]").contains("still in progress: no member is behind"));
+}
+
 TEST_CASE("every prefix of the contract has its generic verbs in the completion script") {
   const auto got = cli({"completion", "bash"});
   CHECK(got.code == 0);

@@ -32,9 +32,14 @@ void rotate(context& c, const rotate_words& words) {
   const document answer = c.server().send("POST", "system/consensus/rotate", order);
   follow_rotation(c, answer);
   c.print(answer);
-  if (const auto done = answer.FindMember("Done"); done == answer.MemberEnd() || !done->value.IsTrue())
-    throw failure{"the rotation is still in progress: members listed as Behind do not have the new root yet. "
-                  "Check with `holdfast system ha roots`"};
+  if (const auto done = answer.FindMember("Done"); done != answer.MemberEnd() && done->value.IsTrue())
+    return;
+  const auto behind = answer.FindMember("Behind");
+  const bool waits_for_members = behind != answer.MemberEnd() && behind->value.IsArray() && !behind->value.Empty();
+  throw failure{std::string("the rotation is still in progress: ") +
+                (waits_for_members ? "members listed as Behind do not have the new root yet"
+                                   : "no member is behind, but the active member has not completed its last step") +
+                ". Check with `holdfast system ha roots`"};
 }
 
 /// The roots in a saved ha-state.json.

@@ -106,7 +106,7 @@ void add_run(CLI::App& group, context& c) {
   run->add_option("--token-file", job.token_file,
                   "a file with a token that has the permission system:backup");
   run->add_flag("--builtin-account", job.builtin_account,
-                "use this host's node and its own backup account; --token-file then serves only a node of 0.4.0")
+                "use this host's node and its own backup account; --token-file is then only a fallback for a node without one")
       ->excludes(from);
   auto* once = run->add_flag("--once", job.wish.once,
                              "exit when the backup is complete, instead of running continuously");

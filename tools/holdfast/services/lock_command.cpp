@@ -82,9 +82,9 @@ bool acquire_lock(context& c, cluster_lock& lock, const lock_arguments& given) {
       std::this_thread::sleep_for(milliseconds(responded ? 100 : 500));
     }
     const bool late = responded && boot_now() >= deadline; // an outage must not look like a lock that is held
+    const char* refusal = deadline > began ? "Error: timed out waiting for" : "Error: cannot take";
     if (late || std::exchange(told, reason) != reason)
-      c.config.person.tell(fmt::format(
-          "{} lock {}: {}", late ? "Error: timed out waiting for" : "waiting for", given.name, reason));
+      c.config.person.tell(fmt::format("{} lock {}: {}", late ? refusal : "waiting for", given.name, reason));
     if (late) {
       lock.leave_queue();
       return false;
