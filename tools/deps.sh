@@ -23,7 +23,7 @@ test_packages=(iptables iputils-arping tcpdump strace jq
   openssl ca-certificates e2fsprogs dosfstools fdisk btrfs-progs mount attr procps libfuse3-dev tmux libarchive-tools genisoimage
   etcd-server etcd-client
   "${service_packages[@]}" haproxy busybox rclone)
-gate_packages=("${test_packages[@]}" clang libclang-rt-dev clang-format clang-tidy 'clang-tidy-22 | clang-tidy (>= 1:19)' shellcheck
+gate_packages=("${test_packages[@]}" clang libclang-rt-dev clang-format clang-tidy 'clang-tidy-22 | clang-tidy (>= 1:19)' shellcheck fish zsh
   'chromium | chromium-browser' 'chromium-driver | chromium-chromedriver')
 soak_packages=("${guest_packages[@]}" openssh-client
   patroni python3-etcd postgresql lintian mmdebstrap debian-archive-keyring prometheus libyaml-cpp-dev) # the last builds earlier releases

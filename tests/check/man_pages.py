@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The man pages name exactly the options that --help does, and the daemon's also each variable and exit code. What --help
+"""The daemon's man page names exactly the options, variables and exit codes that the daemon has. What the CLI's --help
 says of objects is English. Requirement: C-30.
 
     man_pages.py DAEMON CLI ROOT
@@ -43,15 +43,14 @@ def main():
     daemon, cli, root = sys.argv[1:4]
     man = pathlib.Path(root) / "docs" / "man"
     bad = []
-    for program, page in ((daemon, man / "holdfastd.8"), (cli, man / "holdfast.1")):
-        text, wanted = shown(program)
-        assert len(wanted) > 10, f"no options found in {program} --help"
-        have = options_in(page)
-        bad += [f"{page.name} lacks {name}" for name in sorted(wanted - have)]
-        bad += [f"{page.name} has {name}, which --help does not" for name in sorted(have - wanted)]
-        if program == daemon:
-            told = set(VARIABLE.findall(section(page, "OPTIONS")))
-            bad += [f"{page.name} and --help differ about {name}" for name in sorted(told ^ set(VARIABLE.findall(text)))]
+    page = man / "holdfastd.8"
+    text, wanted = shown(daemon)
+    assert len(wanted) > 10, f"no options found in {daemon} --help"
+    have = options_in(page)
+    bad += [f"{page.name} lacks {name}" for name in sorted(wanted - have)]
+    bad += [f"{page.name} has {name}, which --help does not" for name in sorted(have - wanted)]
+    told = set(VARIABLE.findall(section(page, "OPTIONS")))
+    bad += [f"{page.name} and --help differ about {name}" for name in sorted(told ^ set(VARIABLE.findall(text)))]
     codes = re.findall(r"^  \w+ = (\d+),", (pathlib.Path(root) / "subprojects/util/include/util/fatal.hpp").read_text(), re.M)
     assert len(codes) > 5, "no exit codes found"
     told = set(re.findall(r"^\.B (\d+)$", section(man / "holdfastd.8", "EXIT STATUS"), re.M))

@@ -18,7 +18,7 @@ import tomllib
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
 RELEASES = ("0.3.0", "0.4.0", "0.5.0")
-KINDS = ("correction", "internal", "conflict")
+KINDS = ("correction", "internal", "release", "conflict")
 FIELDS = {"releases", "file", "kind", "reason", "old", "new"}
 
 

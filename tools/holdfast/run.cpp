@@ -50,27 +50,6 @@ void remove_marks(CLI::App& command) {
     remove_marks(*below);
 }
 
-void add_help_commands(CLI::App& app, context& c) {
-  app.add_subcommand("version", "print the version of this program")->callback([&app, &c] {
-    c.print_text(app.version(), "\n");
-  });
-  const auto words = std::make_shared<std::vector<std::string>>();
-  auto* help = app.add_subcommand("help", "show the help of a command");
-  help->add_option("command", *words, "its words");
-  help->callback([&app, &c, words] {
-    const CLI::App* page = &app;
-    std::string name = app.get_name();
-    for (const auto& word : *words) {
-      const auto found = page->get_subcommands([&word](const CLI::App* one) { return one->check_name(word); });
-      if (found.empty())
-        throw failure{"'" + name + "' has no command '" + word + "': `holdfast help` lists the commands"};
-      page = found.front();
-      name += " " + page->get_name();
-    }
-    c.print_text(page->get_formatter()->make_help(page, name, CLI::AppFormatMode::Normal));
-  });
-}
-
 void add_commands(CLI::App& app, context& c, const std::vector<std::string>& arguments) {
   const auto first_word = arguments.empty() ? "" : arguments[0];
   // The whole tree takes megabytes, which these two would keep for as long as their program runs.
@@ -109,14 +88,6 @@ void add_commands(CLI::App& app, context& c, const std::vector<std::string>& arg
   add_help_commands(app, c);
 }
 
-/// The last command that was understood.
-const CLI::App& deepest_of(const CLI::App& app) {
-  const CLI::App* deepest = &app;
-  while (!deepest->get_subcommands().empty())
-    deepest = deepest->get_subcommands().front();
-  return *deepest;
-}
-
 } // namespace
 
 int run(const std::vector<std::string>& arguments, const environment& env, std::ostream& out,
@@ -140,6 +111,7 @@ int run(const std::vector<std::string>& arguments, const environment& env, std::
       remove_marks(app);
     app.parse_complete_callback([&] { begin_output(c, app); });
     app.parse(std::move(marked));
+    warn_of_ignored_format(c);
     end_output(c, "");
     out.flush();
     return c.exit_code;
@@ -149,7 +121,7 @@ int run(const std::vector<std::string>& arguments, const environment& env, std::
   } catch (const CLI::ParseError& error) {
     const auto unknown = app.remaining(true);
     if (unknown.empty())
-      err << "Error: " << error.what() << "\n" << deepest_of(app).help();
+      err << usage_error(app, error);
     else
       err << unknown_word_error(app, arguments, without_mark(unknown.front()));
     return 1;

@@ -19,7 +19,7 @@ LEADING = ["status", "doctor", "console", "ha", "journal", "vip"]
 
 
 def page(binary, *words):
-    return subprocess.run([binary, *words, "--help"], capture_output=True, text=True, check=True).stdout
+    return subprocess.run([binary, "help", "--all", *words], capture_output=True, text=True, check=True).stdout
 
 
 def examples(text):

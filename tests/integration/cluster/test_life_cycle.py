@@ -155,7 +155,7 @@ def holds(folder, text):
 def test_alone(place, holdfast):
     site = Site(place, holdfast, 1)
     node, = site.nodes
-    listed = set(re.findall(r"^  (\w[\w-]*) ", site.ok(node, "ha --help").split("Subcommands:")[1].split("Examples:")[0], re.M))
+    listed = set(re.findall(r"^  (\w[\w-]*) ", site.ok(node, "help --all ha").split("Subcommands:")[1].split("Examples:")[0], re.M))
     expect(listed == {one.split()[1] for one in COMMANDS if one.startswith("ha ")}, f"the table must have each of {sorted(listed)}")
     site.check_with_restart(node, "fresh")
     node.client().call("PUT", "kv/only-a-key", "its value")

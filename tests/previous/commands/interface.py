@@ -73,6 +73,10 @@ def read_formats(first_page):
 
 
 def help_page(holdfast, name):
+    """Since 0.6.0, --help omits the less common commands and options."""
+    whole = subprocess.run([holdfast, "help", "--all", *name], env={}, capture_output=True, text=True, timeout=DEADLINE)
+    if whole.returncode == 0:
+        return whole.stdout
     return subprocess.check_output([holdfast, *name, "--help"], env={}, text=True, timeout=DEADLINE)
 
 

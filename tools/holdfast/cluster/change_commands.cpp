@@ -68,7 +68,7 @@ void add_change_commands(CLI::App& ha, context& c) {
   address->require_option(1, 0);
   address->callback([word, lists, lenient, &c] { change_addresses(c, *word, *lists, lenient->as<bool>()); });
   auto* leave = ha.add_subcommand("leave", "make a member transfer the active role and leave the cluster");
-  leave->add_option("member", *word, "member name or ConsensusID; default: the connected node");
+  leave->add_option("member", *word, "member name or ConsensusID; default: the connected node")->type_name("MEMBER");
   leave->callback([word, &c] { post_change(c, *word, "leave", "{}"); });
   ha.add_subcommand("dissolve", "turn the last member into a standalone node that keeps its data")
       ->callback([&c] { post_change(c, "", "dissolve", "{}"); });

@@ -280,7 +280,7 @@ void add_remove(CLI::App& ha, context& c) {
   auto hostile = std::make_shared<bool>(false);
   auto* verb = ha.add_subcommand(
       "remove", "remove a member by ConsensusID or ConsensusAddr, or a standby by ConsensusID");
-  verb->add_option("member", w->url, "as `ha peers` shows it")->required();
+  verb->add_option("member", w->url, "its ConsensusID or ConsensusAddr, as `ha peers` shows them")->type_name("MEMBER-ID")->required();
   verb->add_flag("--hostile", *hostile,
                  "the member is compromised: also revoke all API tokens, replace the API CA and list the passwords to change");
   verb->callback([w, hostile, &c] {
@@ -330,7 +330,7 @@ void add_enrol_commands(CLI::App& ha, context& c) {
   auto w = std::make_shared<enrol_words>();
   auto* verb = ha.add_subcommand(
       "transfer", "switchover: transfer the active role to the given member or the best candidate");
-  verb->add_option("member", w->url, "member name or ConsensusID");
+  verb->add_option("member", w->url, "member name or ConsensusID")->type_name("MEMBER");
   auto why = std::make_shared<std::string>();
   verb->add_option("--why", *why, "the reason, for the journal");
   verb->callback([w, why, &c] {

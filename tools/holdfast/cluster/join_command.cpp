@@ -223,7 +223,8 @@ void add_join_command(CLI::App& ha, context& c,
   command->add_option("pairs", *pairs, "only with an introduction: the keys and values of ha enroll");
   add_node_options(*command, call->node);
   command->add_flag("--observer", call->node.observer, "vote and replicate, but never become active");
-  command->add_option("--replace", call->replace, "name or ConsensusID of a dead member to remove");
+  command->add_option("--replace", call->replace, "name or ConsensusID of a dead member to remove")
+      ->type_name("MEMBER");
   command->add_flag("-y,--yes", call->confirmed,
                     "join even if this node holds data, which is moved to a backup");
   command

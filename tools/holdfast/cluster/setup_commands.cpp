@@ -58,6 +58,14 @@ void init_cluster(context& c, const msg::init_cluster& call, const std::vector<s
   c.config.output.truncate_length = cluster::max_join_token_bytes;
   c.config.output.show_secrets = true;
   c.print(report);
+  const auto& who = c.config.person;
+  if (!who.show) // standard error may be a log, which must not get the secrets
+    return;
+  c.out->flush();
+  if (report.HasMember("Password"))
+    who.tell("the password of rocketskates is " + text(report, "Password"));
+  if (with_token)
+    who.tell("to add a member, run this on its host within a day:\n" + text(report, "JoinCommand"));
 }
 
 void add_init_command(CLI::App& ha, context& c) {
@@ -120,7 +128,8 @@ void add_priority_commands(CLI::App& ha, context& c) {
                      : c.server().get(priorities_path))[shown]);
   };
   auto* priority = ha.add_subcommand("priority", "show or set which members are preferred at a failover");
-  auto* member = priority->add_option("member", call->member, "member name or ConsensusID");
+  auto* member =
+      priority->add_option("member", call->member, "member name or ConsensusID")->type_name("MEMBER");
   member->needs(
       priority->add_option("priority", call->priority, "1 to 255, higher is preferred; the default is 100"));
   priority->callback([run, member] { run(member->count() > 0, "Members"); });

@@ -104,7 +104,8 @@ void add_stop_commands(CLI::App& ha, context& c) {
                             [member, &c] { return ask_permission(c, false, *member); }),
                         add("ok-to-destroy", "exit 0 if a member can be wiped now without risk to any data",
                             [member, &c] { return ask_permission(c, true, *member); })})
-    command->add_option("member", *member, "member name or ConsensusID; default: the connected node");
+    command->add_option("member", *member, "member name or ConsensusID; default: the connected node")
+        ->type_name("MEMBER");
 }
 
 } // namespace holdfast::cli

@@ -5,6 +5,7 @@
 #include "util/utf8.hpp"
 #include "util/utf8_repair.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace holdfast::cli {
@@ -39,6 +40,27 @@ void begin_output(context& c, const CLI::App& root) {
   }
   if (c.config.output.wants_json())
     c.json_out = std::exchange(c.out, &c.messages);
+  static constexpr std::pair<std::string_view, std::string_view> ways_to_follow[] = {
+      {"journal", "--follow"},
+      {"logs get", "holdfast logs watch"},
+      {"status", "holdfast console"},
+      {"jobs log", ""}};
+  for (const auto& [command, instead] : ways_to_follow) {
+    if (c.config.force && c.command == command)
+      c.warnings()("-f means --force, which has no effect here" +
+                   (instead.empty() ? "" : ". To keep printing, use " + std::string(instead)));
+  }
+}
+
+void warn_of_ignored_format(context& c, std::initializer_list<std::string_view> followed) {
+  const auto& format = c.config.output.format;
+  if (std::exchange(c.format_settled, true) || !c.config.output.format_flag || format == "json" ||
+      format == "summary" || std::ranges::count(followed, format) > 0)
+    return;
+  const bool exists = format == "yaml" || format == "text" || format == "table";
+  c.warnings()("-F " + format + " is ignored, because " +
+               (exists ? c.command + " does not print that format" : "there is no such format") +
+               ". For scripts, give -F json");
 }
 
 void end_output(context& c, const std::string& error) {

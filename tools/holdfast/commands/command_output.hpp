@@ -8,6 +8,9 @@ namespace holdfast::cli {
 
 /// Call it after the arguments are parsed, before the command runs.
 void begin_output(context& c, const CLI::App& root);
+/// Warns if -F names a format that the command has not followed and that is not among `followed`. It runs after every
+/// command; one that may run for long calls it first. JSON holds for all commands, and their own text is their summary.
+void warn_of_ignored_format(context& c, std::initializer_list<std::string_view> followed = {"text"});
 /// `error` is empty unless the command failed.
 void end_output(context& c, const std::string& error);
 

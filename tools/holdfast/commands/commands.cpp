@@ -28,6 +28,7 @@ void refuse_errors(const value& v) {
 } // namespace
 
 void context::print(const value& v) {
+  format_settled = true;
   result_stream() << (config.output.format == "summary"
                           ? render_summary(v, summary_columns(command), config.output,
                                            names_for_summary(*this))

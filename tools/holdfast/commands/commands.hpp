@@ -31,6 +31,7 @@ struct context {
   std::ostream* json_out = nullptr; ///< standard output, while `out` points to `messages`
   std::ostringstream messages{};
   bool has_result = false;
+  bool format_settled = false; ///< the command has followed -F, or has warned that it does not
   std::map<std::string, std::string> names{}; ///< by UUID; empty: unknown
 
   session& server() {

@@ -4,6 +4,7 @@
 #include "tools/client/documents/json_access.hpp"
 #include "tools/client/documents/printable.hpp"
 #include "tools/client/documents/source_file.hpp"
+#include "tools/holdfast/commands/command_output.hpp"
 #include "tools/holdfast/keys/key_transfer.hpp"
 #include "tools/holdfast/services/service_reports.hpp"
 #include "tools/runner/member_client.hpp"
@@ -162,6 +163,7 @@ void list_keys(context& c, const key_arguments& given) {
 }
 
 void watch_keys(context& c, const key_arguments& given) {
+  warn_of_ignored_format(c, {});
   member_client client({c.config, c.make_transport}, std::chrono::seconds(5));
   std::optional<bool> connected;
   for (auto cursor = given.cursor;;) {

@@ -1,6 +1,7 @@
 // status, console, journal, trace: the words of the commands that read the console's stream (console/runs.hpp).
 #include "tools/backup/moment.hpp"
 #include "tools/console/runs.hpp"
+#include "tools/holdfast/commands/command_output.hpp"
 #include "tools/holdfast/monitoring/monitoring_commands.hpp"
 #include "util/values.hpp"
 #include "util/wall_clock.hpp"
@@ -11,6 +12,7 @@ namespace holdfast::cli {
 namespace {
 
 console::surroundings surroundings_of(context& c) {
+  warn_of_ignored_format(c, {});
   return {c.config, c.make_transport, c.env, c.result_stream()};
 }
 

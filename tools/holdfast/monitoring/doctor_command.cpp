@@ -186,6 +186,7 @@ void print_for_terminal(context& c, const document& whole_report) {
 
 /// As text or table it is two lists: the members, then the findings with their texts whole.
 void print_report(context& c, const document& whole_report) {
+  c.format_settled = true;
   output_options how = c.config.output;
   if (how.format == "summary" || (!how.format_given && c.out == &std::cout && ::isatty(STDOUT_FILENO) == 1))
     return print_for_terminal(c, whole_report);

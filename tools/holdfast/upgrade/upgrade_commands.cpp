@@ -320,12 +320,12 @@ void add_upgrade_commands(CLI::App& ha, context& c) {
     return response;
   };
   auto* restart = ha.add_subcommand("restart", "restart one member gracefully, unless writes would stop");
-  restart->add_option("member", *member, "member name or ConsensusID")->required();
+  restart->add_option("member", *member, "member name or ConsensusID")->type_name("MEMBER")->required();
   restart->callback([post] { post("system/restart", "{}"); });
   auto span = std::make_shared<std::string>("1h");
   auto* drain = ha.add_subcommand(
       "drain", "move the active role off a member and keep it off for a time, as before a reboot");
-  drain->add_option("member", *member, "member name or ConsensusID")->required();
+  drain->add_option("member", *member, "member name or ConsensusID")->type_name("MEMBER")->required();
   drain->add_option("--for", *span, "duration; 0 ends the drain; default: 1h");
   auto until_restart = std::make_shared<bool>(false);
   auto* chosen = drain->add_flag("--until-restart,!--through-restarts", *until_restart,

@@ -4,9 +4,15 @@
 #include "util/paths.hpp"
 #include "util/values.hpp"
 
+#include <algorithm>
+#include <array>
+
 namespace holdfast::cli {
 
 namespace {
+
+constexpr std::array everyday_options{"--help",  "--version", "--endpoint", "--username",     "--password", "--token",
+                                      "--ca",    "--fingerprint", "--format", "--print-fields", "--force",    "--debug"};
 
 void add_input_flags(CLI::App& app, settings& s) {
   auto* as_yaml = app.add_flag_callback(
@@ -71,6 +77,7 @@ void add_global_flags(CLI::App& app, context& c) {
          "local: read from the connected node, even without quorum; may be stale")
       ->check(CLI::IsMember({"linear", "local"}));
   app.add_option("-F,--format", s.output.format, "summary (for people), json, yaml, text or table")
+      ->type_name("FORMAT")
       ->transform(util::to_lower)
       ->each([&s](const std::string&) { s.output.format_given = s.output.format_flag = true; })
       ->capture_default_str();
@@ -97,6 +104,10 @@ void add_global_flags(CLI::App& app, context& c) {
   app.add_option_function<std::string>(
       "-D,--download-proxy", [](const std::string&) {}, "ignored; for drpcli compatibility");
   app.add_flag("-X,--exit-early", s.object_errors_fatal, "fail when a returned object has errors");
+  for (auto* option : app.get_options()) {
+    if (std::ranges::count(everyday_options, option->get_name()) == 0)
+      option->group(rare_options);
+  }
 }
 
 } // namespace holdfast::cli

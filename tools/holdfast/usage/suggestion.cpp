@@ -1,6 +1,8 @@
 #include "tools/holdfast/usage/suggestion.hpp"
 
 #include "tools/client/documents/printable.hpp"
+#include "tools/holdfast/usage/usage.hpp"
+#include "util/shell_word.hpp"
 
 #include <fmt/format.h>
 
@@ -70,6 +72,42 @@ std::set<std::string> nested_commands(const CLI::App& command, const std::string
   return out.size() <= most_suggested ? out : std::set<std::string>{};
 }
 
+/// Verbs that mean the same in other programs. A group is offered those of a row that it has.
+constexpr const char* synonymous_verbs[] = {"show get describe view cat",
+                                            "list ls",
+                                            "destroy delete del rm remove",
+                                            "create add new put",
+                                            "update edit put set",
+                                            "transfer switchover failover",
+                                            "watch follow tail"};
+
+/// What people type for these commands, at the top or after `ha`.
+constexpr std::pair<const char*, const char*> other_names[] = {
+    {"holdfast status", "status health cluster"},
+    {"holdfast ha peers", "members member nodes list ls"},
+    {"holdfast ha transfer", "switchover failover"},
+    {"holdfast journal", "journal history"},
+    {"holdfast console", "console top"}};
+
+std::set<std::string> commands_meant(const CLI::App& command, const std::string& word) {
+  const auto names = subcommand_names(command);
+  const auto has = [](const std::vector<std::string>& all, const std::string& one) {
+    return std::ranges::count(all, one) > 0;
+  };
+  for (const auto* row : synonymous_verbs) {
+    const auto verbs = split_words(row, " ");
+    if (const auto found = std::ranges::find_first_of(verbs, names); has(verbs, word) && found != verbs.end())
+      return {*found};
+  }
+  for (const auto& [meant, words] : other_names) {
+    if ((command.get_parent() == nullptr || command.get_name() == "ha") && has(split_words(words, " "), word))
+      return {meant};
+  }
+  auto out = closest_names(word, names);
+  out.merge(nested_commands(command, word));
+  return out;
+}
+
 /// A command also accepts the options of those above it.
 std::vector<std::string> long_option_names(const CLI::App* command) {
   std::vector<std::string> out;
@@ -103,10 +141,33 @@ std::string unknown_word_error(const CLI::App& app, const std::vector<std::strin
   const auto names = is_option ? long_option_names(command) : subcommand_names(*command);
   const char* what = is_option ? "unknown option" : names.empty() ? "unexpected argument" : "unknown command";
   auto out = fmt::format("Error: {} '{}' for '{}'\n", what, printable(typed), path);
-  auto closest = closest_names(typed, names);
-  closest.merge(nested_commands(*command, typed));
+  const auto closest = is_option ? closest_names(typed, names) : commands_meant(*command, typed);
   if (!closest.empty())
     out += fmt::format("Did you mean '{}'?\n", fmt::join(closest, "' or '"));
+  return out + fmt::format("Run '{} --help' for usage.\n", path);
+}
+
+std::string usage_error(const CLI::App& app, const CLI::ParseError& error) {
+  const CLI::App* command = &app;
+  while (!command->get_subcommands().empty())
+    command = command->get_subcommands().front();
+  const auto* parent = command->get_parent();
+  const auto path = parent == nullptr ? "" : "holdfast " + words_of_command(*command);
+  const std::string what = error.what();
+  if (parent == nullptr || !(what.starts_with("words ") || what.starts_with("words:"))) {
+    const auto above = path.substr(0, path.rfind(' '));
+    return fmt::format("Error: {}\n{}", what, command->help(above));
+  }
+  // `words` is only the parser's name for the rest of the line.
+  auto out =
+      fmt::format("Error: {}\nUsage: {}\n",
+                  what.starts_with("words:") ? what.substr(what.find(' ') + 1) : "arguments are missing",
+                  synopsis_of(*command));
+  const auto& verb = command->get_name();
+  if (is_object_kind(parent->get_name()) && (verb == "get" || verb == "remove"))
+    out += fmt::format("'{}' acts on one param. For the whole object, use 'holdfast {} {} {}'.\n", verb,
+                       parent->get_name(), verb == "get" ? "show" : "destroy",
+                       printable(util::shell_word(command->get_option("id")->results().at(0))));
   return out + fmt::format("Run '{} --help' for usage.\n", path);
 }
 

@@ -13,4 +13,7 @@ namespace holdfast::cli {
 [[nodiscard]] std::string unknown_word_error(const CLI::App& app, const std::vector<std::string>& arguments,
                                              const std::string& word);
 
+/// For arguments that are missing or invalid.
+[[nodiscard]] std::string usage_error(const CLI::App& app, const CLI::ParseError& error);
+
 } // namespace holdfast::cli
