@@ -1,6 +1,7 @@
 #include "actors/transfer/tree/adoption.hpp"
 
 #include "actors/runtime/clock.hpp"
+#include "actors/transfer/blobs/blob_files.hpp"
 #include "actors/transfer/tree/tree_drawer.hpp"
 #include "store/file_path.hpp"
 #include "util/wall_clock.hpp"
@@ -110,9 +111,9 @@ awaitable<std::string> tree_adopter::adopt(std::string path) {
   auto trouble = co_await forget_named(view);
   auto found = co_await find(view, path);
   if (found.empty() && slash != std::string::npos) {
-    const bool exists = co_await is_tracked_or_directory(view, path);
-    if (!exists)
-      co_return "there is no regular file or directory " + path + " in the file root of the active member";
+    auto refusal = co_await why_not_adopted(view, path);
+    if (!refusal.empty())
+      co_return refusal;
   }
   if (!found.empty())
     found = co_await leave_out_changing(view, path, std::move(found), trouble);
@@ -133,13 +134,20 @@ awaitable<std::string> tree_adopter::adopt(std::string path) {
   co_return trouble;
 }
 
-awaitable<bool> tree_adopter::is_tracked_or_directory(msg::view_ptr view, std::string path) {
+/// For a path at which nothing was found to adopt. Empty if what lies there is replicated already, or is a directory.
+awaitable<std::string> tree_adopter::why_not_adopted(msg::view_ptr view, std::string path) {
   const auto name = name_of_path(path);
-  if (view->get(name.prefix, name.key) || view->get(name.prefix, name.key + '/'))
-    co_return true;
-  auto look = [&disk = disk_, path = std::move(path)] {
+  if (view->get(name.prefix, name.key + '/'))
+    co_return std::string();
+  const auto stored = view->get(name.prefix, name.key);
+  auto look = [&disk = disk_, record = stored ? msg::parse_file_record(stored->json) : std::nullopt,
+               path = std::move(path)]() -> std::string {
     const auto entry = disk.look(path);
-    return entry && entry->what == disk_entry::kind::directory;
+    if (record && entry && (entry->size != record->content.size || was_written_to(*entry, record->content.id)))
+      return path + " is tracked already, and was changed on disk: copy it out of the file root, and upload it";
+    if (record || (entry && entry->what == disk_entry::kind::directory))
+      return {};
+    return "there is no regular file or directory " + path + " in the file root of the active member";
   };
   co_return co_await worker_.run(work_lane::urgent, std::move(look));
 }

@@ -63,7 +63,7 @@ private:
   };
 
   boost::asio::awaitable<msg::view_ptr> newest_view();
-  boost::asio::awaitable<bool> is_tracked_or_directory(msg::view_ptr view, std::string path);
+  boost::asio::awaitable<std::string> why_not_adopted(msg::view_ptr view, std::string path);
   boost::asio::awaitable<stranger_list> find(msg::view_ptr view, std::string path);
   boost::asio::awaitable<stranger_list> leave_out_changing(msg::view_ptr view, std::string path,
                                                            stranger_list found, std::string& trouble);
