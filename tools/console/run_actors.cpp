@@ -104,6 +104,9 @@ void run_why(const surroundings& around) {
     auto out = waits_view.below(now, nullptr, 0);
     if (waits.list("Chains").empty())
       out.emplace_back("Nothing has been waiting for 100 ms or more.");
+    if (waits.find("LeftOut") == nullptr)
+      out.emplace_back(
+          "The connected member runs an earlier release, which does not report waits for locks.");
     return out;
   });
 }

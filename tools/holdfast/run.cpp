@@ -119,7 +119,8 @@ int run(const std::vector<std::string>& arguments, const environment& env, std::
     app.exit(asked, out, err);
     return 0;
   } catch (const CLI::ParseError& error) {
-    const auto unknown = app.remaining(true);
+    auto unknown = app.remaining(true);
+    std::erase(unknown, "--");
     if (unknown.empty())
       err << usage_error(app, error);
     else

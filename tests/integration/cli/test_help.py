@@ -61,6 +61,11 @@ def test_man_page_has_every_command_with_its_options(run):
     ("failover", "Did you mean 'holdfast ha transfer'?"),
     ("kv del a", "Did you mean 'delete'?"),
     ("kv set a b", "Did you mean 'put'?"),
+    ("actors list", "Did you mean 'holdfast actors'?"),
+    ("ha peers -o yaml", "Did you mean '--format'?"),
+    ("journal --grep vip", "Did you mean '--filter'?"),
+    ("logs get --follow", "Did you mean 'holdfast logs watch'?"),
+    ("lock -n -w 1 x -- true", "excludes"),
     ("drain server-1", "Did you mean 'ha drain'?"),
 ])
 def test_a_slip_names_the_right_command(run, line, named):

@@ -25,7 +25,8 @@ def run_fixture(site, cli):
 
 
 @pytest.mark.parametrize("line", ["status -F yaml", "status -F xml", "status -F text", "journal -F yaml", "trace probe -F table",
-                                  "console --once -F yaml", "actors why -F table", "version -F yaml", "profiles count -F table"])
+                                  "console --once -F yaml", "actors why -F table", "version -F yaml", "trace probe -F xml",
+                                  "profiles count -F table"])
 def test_an_ignored_format_gets_a_warning(run, line):
     code, out, said = run(line)
     assert said.count(f"warning: -F {line.split()[-1]} is ignored") == 1 and out and code == run(line.split(" -F")[0])[0], said
@@ -36,6 +37,12 @@ def test_an_ignored_format_gets_a_warning(run, line):
 def test_a_format_that_is_followed_gets_none(run, line):
     _, out, said = run(line)
     assert out and "is ignored" not in said, said
+
+
+@pytest.mark.parametrize("name", ["yaml", "yml"])
+def test_a_format_does_not_keep_a_lock_from_its_command(run, name):
+    code, out, said = run(f"lock -n free -F {name} -- echo ran")
+    assert (code, out) == (0, "ran\n") and f"-F {name} is ignored" in said, said
 
 
 def test_f_is_not_follow(run):
@@ -57,6 +64,22 @@ def test_adopt_and_verify_need_a_file(site, run):
                  "files verify new/fil", "isos verify absent/a.iso"):
         code, _, said = run(line)
         assert code == 1 and line.split()[-1] in said, f"{line}: {said}"
+
+
+def test_adopt_refuses_a_tracked_file_that_was_replaced(site, run):
+    site.active().client().call("POST", "files/tracked", b"old", {"Content-Type": "application/octet-stream"})
+    file = site.active().root / "tftpboot/files/tracked"
+    wait_for(file.exists, DEADLINE, "the file in the tree")
+    assert run("files adopt tracked")[0] == 0
+    (file.parent / "next").write_text("new")
+    (file.parent / "next").rename(file)
+    code, _, said = run("files adopt tracked")
+    assert code == 1 and "upload" in said or file.read_text() == "old", said  # unless the daemon has repaired it meanwhile
+
+
+def test_verify_on_a_standby_needs_a_file(pair, cli):
+    code, _, said = cli.run(pair[1], "files", "verify", "absent")
+    assert code == 1 and "does not exist" in said, said
 
 
 def test_lock_without_waiting_reports_no_timeout(site, run):

@@ -38,8 +38,8 @@ pytestmark = [pytest.mark.heavy, pytest.mark.time_limit(450)]
 SOURCES = sorted((pathlib.Path(__file__).resolve().parents[3] / "subprojects/findings/src").glob("findings*.cpp"))
 COMMAND = re.compile(r"\b(?:holdfast|rm)(?: [^\s,;()`\"]+)+")  # a remedy ends it with one of these signs, or ends there itself
 # They change nothing, so they need no finding: each must end with 0.
-LOOKS = ("holdfast actors", "holdfast console actors", "holdfast files status", "holdfast journal", "holdfast system standby",
-         "holdfast vip status")
+LOOKS = ("holdfast actors", "holdfast console actors", "holdfast files status", "holdfast journal", "holdfast services",
+         "holdfast system standby", "holdfast vip status")
 OCTETS = {"Content-Type": "application/octet-stream"}
 LIMIT = 90  # seconds, on a busy machine
 ran = []  # commands as they were printed

@@ -53,7 +53,7 @@ void begin_output(context& c, const CLI::App& root) {
 }
 
 void warn_of_ignored_format(context& c, std::initializer_list<std::string_view> followed) {
-  const auto& format = c.config.output.format;
+  auto& format = c.config.output.format;
   if (std::exchange(c.format_settled, true) || !c.config.output.format_flag || format == "json" ||
       format == "summary" || std::ranges::count(followed, format) > 0)
     return;
@@ -61,6 +61,8 @@ void warn_of_ignored_format(context& c, std::initializer_list<std::string_view> 
   c.warnings()("-F " + format + " is ignored, because " +
                (exists ? c.command + " does not print that format" : "there is no such format") +
                ". For scripts, give -F json");
+  if (!exists) // a session would refuse it
+    format = "text";
 }
 
 void end_output(context& c, const std::string& error) {

@@ -67,7 +67,12 @@ bool is_missing(context& c, const std::string& prefix, const std::string& item) 
   request what;
   what.path = prefix;
   what.parameters = {{"path", item.substr(0, item.rfind(name))}};
-  const reply response = c.server().call_any(std::move(what));
+  reply response = c.server().call_any(what);
+  if (response.status != http_status::ok &&
+      response.status != http_status::not_found) { // as on a pair's standby
+    what.parameters.emplace_back("consistency", "local");
+    response = c.server().call_any(std::move(what));
+  }
   if (response.status != http_status::ok)
     return response.status == http_status::not_found;
   bool listed = false;
@@ -84,7 +89,8 @@ void verify_files(context& c, const std::string& path) {
     try {
       send_file_order(c, peer, "verify", path);
     } catch (const failure& why) {
-      failed += (failed.empty() ? "" : "\n") + text(peer, "ConsensusID") + ": " + why.what();
+      failed += (failed.empty() ? "" : "\n") + text(peer, "Name") + " (" + text(peer, "ConsensusID") +
+                "): " + why.what();
     }
   }
   try { // members report only how many copies were corrupt
@@ -119,6 +125,7 @@ void add_file_orders(CLI::App& group, const std::string& prefix, context& c) {
       group.add_subcommand("verify", "verify the checksums on all members and repair corrupt copies");
   verify->add_option("item", *item, "verify only this file or directory");
   verify->callback([item, prefix, &c] {
+    check_format(c.config.output.format); // or each member would seem to fail
     verify_files(c, item->empty() ? "" : join(prefix, *item));
     if (is_missing(c, prefix, *item))
       throw failure{prefix + ":" + *item + " does not exist, so nothing was verified"};

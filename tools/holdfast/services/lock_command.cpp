@@ -1,4 +1,5 @@
 // holdfast lock.
+#include "tools/holdfast/commands/command_output.hpp"
 #include "tools/holdfast/services/service_commands.hpp"
 #include "tools/runner/locks/cluster_lock.hpp"
 #include "tools/runner/service_definition.hpp"
@@ -147,6 +148,7 @@ void add_lock_command(CLI::App& app, context& c, const std::vector<std::string>&
     if (after_dashes !=
         std::ssize(given->command)) // otherwise the options of holdfast would be taken out of the command
       throw failure{"put -- before the command: holdfast lock NAME [OPTIONS] -- COMMAND"};
+    warn_of_ignored_format(c);
     c.result_stream(); // standard output belongs to the command
     c.exit_code = run_under_lock(c, *given);
   });

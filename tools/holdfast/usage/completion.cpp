@@ -198,7 +198,7 @@ void add_completion_command(CLI::App& app, context& c) {
     c.print_text(completion_script(app, false));
   });
   group->add_subcommand("zsh", "source <(holdfast completion zsh)")->callback([&app, &c] {
-    c.print_text("autoload -U +X bashcompinit && bashcompinit\n" + completion_script(app, false));
+    c.print_text("autoload -U +X compinit bashcompinit; (( $+functions[compdef] )) || compinit; bashcompinit\n" + completion_script(app, false));
   });
   group->add_subcommand("fish", "holdfast completion fish | source")->callback([&app, &c] {
     c.print_text(completion_script(app, true));

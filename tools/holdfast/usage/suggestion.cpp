@@ -83,10 +83,11 @@ constexpr const char* synonymous_verbs[] = {"show get describe view cat",
 
 /// What people type for these commands, at the top or after `ha`.
 constexpr std::pair<const char*, const char*> other_names[] = {
-    {"holdfast status", "status health cluster"},
+    {"holdfast status", "status health cluster endpoint"},
     {"holdfast ha peers", "members member nodes list ls"},
     {"holdfast ha transfer", "switchover failover"},
     {"holdfast journal", "journal history"},
+    {"holdfast backup run", "snapshot"},
     {"holdfast console", "console top"}};
 
 std::set<std::string> commands_meant(const CLI::App& command, const std::string& word) {
@@ -103,6 +104,8 @@ std::set<std::string> commands_meant(const CLI::App& command, const std::string&
     if ((command.get_parent() == nullptr || command.get_name() == "ha") && has(split_words(words, " "), word))
       return {meant};
   }
+  if (command.get_name() == "actors" && has({"list", "ls", "status"}, word))
+    return {"holdfast actors"};
   auto out = closest_names(word, names);
   out.merge(nested_commands(command, word));
   return out;
@@ -118,6 +121,24 @@ std::vector<std::string> long_option_names(const CLI::App* command) {
     }
   }
   return out;
+}
+
+/// What other programs call these options.
+constexpr std::pair<const char*, const char*> other_option_names[] = {
+    {"--format", "-o --output -w --write-out"},
+    {"--username", "--user"},
+    {"--filter", "--grep"},
+    {"--ca", "--cacert"}};
+
+std::set<std::string> options_meant(const CLI::App& command, const std::string& word) {
+  const auto names = long_option_names(&command);
+  for (const auto& [meant, words] : other_option_names) {
+    if (std::ranges::count(names, meant) > 0 && std::ranges::count(split_words(words, " "), word) > 0)
+      return {meant};
+  }
+  if (word == "--follow" && words_of_command(command).starts_with("logs"))
+    return {"holdfast logs watch"};
+  return closest_names(word, names);
 }
 
 } // namespace
@@ -138,10 +159,10 @@ std::string unknown_word_error(const CLI::App& app, const std::vector<std::strin
   }
   const bool is_option = word.size() > 1 && word.front() == '-';
   const auto typed = is_option ? word.substr(0, word.find('=')) : word; // the value may be a password
-  const auto names = is_option ? long_option_names(command) : subcommand_names(*command);
-  const char* what = is_option ? "unknown option" : names.empty() ? "unexpected argument" : "unknown command";
+  const bool is_group = !subcommand_names(*command).empty();
+  const char* what = is_option ? "unknown option" : is_group ? "unknown command" : "unexpected argument";
   auto out = fmt::format("Error: {} '{}' for '{}'\n", what, printable(typed), path);
-  const auto closest = is_option ? closest_names(typed, names) : commands_meant(*command, typed);
+  const auto closest = is_option ? options_meant(*command, typed) : commands_meant(*command, typed);
   if (!closest.empty())
     out += fmt::format("Did you mean '{}'?\n", fmt::join(closest, "' or '"));
   return out + fmt::format("Run '{} --help' for usage.\n", path);
