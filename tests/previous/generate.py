@@ -24,6 +24,7 @@ from pair_tools import start_pair, wait_equal_logs
 from steady import STEADY_ACTIVE
 from stored_etcd import read_etcd, write_etcd
 from stored_format_5 import read_api_ca, write_grant, write_pack, write_salts
+from stored_format_6 import write_orders
 from stored_set import CONSENSUS_PORT, NETWORKS, VIRTUAL_IPS, StoredSet, add_interfaces, read
 
 BINARY = {"Content-Type": "application/octet-stream"}
@@ -92,6 +93,8 @@ def populate(place, client, name, number):
         paths.append("system/consensus/priorities")
     if place.release >= "0.5.0":
         paths += [*write_salts(place, client, name), *write_grant(client, name)]
+    if place.release >= "0.6.0" and place.mode != "backup":  # a restore withdraws every order
+        write_orders(client, name, number)
     return [*paths, *keys, f"kv?prefix={name}/&decode=true"]
 
 
@@ -173,6 +176,8 @@ def generate(place):
     paths, deleted, revisions = write_history(place, client)
     if place.mode == "cluster" and place.release != "0.1.0":
         place.cli("files", "wait", "--all")
+    if place.mode == "cluster" and place.release >= "0.6.0":  # read_api_ca() then returns both CAs
+        place.cli("system", "certs", "ca", "--prepare-successor", "--limit", "example.org,127.0.0.0/8,192.0.2.0/24")
     expected = {
         "ids": [own_id(node) for node in place.nodes],
         "token": client.call("GET", f"users/{'snapshot' if place.release >= '0.5.0' else USER}/token?ttl=1y")["Token"],

@@ -1,4 +1,4 @@
-foreach release : ['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0']
+foreach release : ['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0']
   test('data stored by ' + release, python, suite: ['integration'] + (release == '0.5.0' ? [] : ['heavy']), timeout: 150, priority: 1,
     args: [files('stored_data.py'), holdfastd_exe, holdfast_exe, clock_shift, '--only', release])
 endforeach

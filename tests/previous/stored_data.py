@@ -22,6 +22,7 @@ from harness import USER, skip_part, wait_for
 from pair_tools import become, has, wait_whole
 from stored_etcd import read_etcd
 from stored_format_5 import read_api_ca
+from stored_format_6 import check_orders
 from stored_set import NETWORKS, VIRTUAL_IPS, StoredSet, add_interfaces, read
 from timing import DEADLINE
 
@@ -163,6 +164,7 @@ def check(place, token_valid):
         become(standby, "active")
         drop_past_revisions(expected)
         write_and_compare([standby], expected)
+    check_orders(place.nodes[-1].client(), expected)
     # A member that cannot read its own log sets it aside and copies another member's, which would hide the failure.
     set_aside = [path for pattern in ("**/*.damaged-*", "*/diverged/*", "*/tftpboot/.holdfast/bad/*") for path in place.path.glob(pattern)]
     expect(not set_aside, f"stored data was set aside: {set_aside}")
