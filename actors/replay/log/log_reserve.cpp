@@ -58,21 +58,37 @@ private:
 
 } // namespace
 
+// With copy on write, every write takes a new block, and the last megabytes that btrfs reports cannot be used.
+std::int64_t log_reserve::part_bytes() const {
+  return reserve_part_bytes * (copies_on_write_ ? 2 : 1);
+}
+
+std::uint64_t log_reserve::held_bytes() const {
+  const std::lock_guard lock(mutex_);
+  return parts_.size() * static_cast<std::uint64_t>(part_bytes());
+}
+
 void log_reserve::refill() {
   const std::lock_guard lock(mutex_);
-  // Every write then takes a new block, and the last megabytes that btrfs reports cannot be used.
-  const auto part_bytes = reserve_part_bytes * (copies_on_write_ ? 2 : 1);
   while (parts_.size() < reserve_parts) {
     net::unique_fd part(::open(directory_.c_str(), O_TMPFILE | O_RDWR | O_CLOEXEC, 0600));
-    if (!part.valid() || (::fallocate(part.get(), 0, 0, part_bytes) != 0 && errno != EOPNOTSUPP))
+    if (!part.valid() || (::fallocate(part.get(), 0, 0, part_bytes()) != 0 && errno != EOPNOTSUPP))
       return;
     parts_.push_back(std::move(part));
   }
 }
 
 bool log_reserve::release() {
+  return release_above(0);
+}
+
+bool log_reserve::release_down_to_half() {
+  return release_above(reserve_parts / 2);
+}
+
+bool log_reserve::release_above(std::size_t kept_parts) {
   const std::lock_guard lock(mutex_);
-  if (parts_.empty())
+  if (parts_.size() <= kept_parts)
     return false;
   // XFS frees the blocks of a closed file in the background, but those of a truncated one at once.
   [[maybe_unused]] const auto ignored = ::ftruncate(parts_.back().get(), 0);

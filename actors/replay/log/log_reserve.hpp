@@ -25,6 +25,9 @@ public:
   void refill();
   /// Frees one part. False if none is left.
   bool release();
+  /// Frees one part, unless less than half of the reserve would remain.
+  bool release_down_to_half();
+  [[nodiscard]] std::uint64_t held_bytes() const;
   /// Repeats an operation that finds no space: with parts of the reserve, and then until another program frees some.
   [[nodiscard]] wal::status with_space(const std::function<wal::status()>& operation);
   /// Why the file system is short of inodes; empty if it is not.
@@ -43,6 +46,8 @@ public:
   wal::status make_directory(const std::string& path) override;
 
 private:
+  [[nodiscard]] std::int64_t part_bytes() const;
+  bool release_above(std::size_t kept_parts);
   template <class Operation>
   auto with_descriptor(const Operation& operation);
 

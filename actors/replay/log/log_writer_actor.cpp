@@ -242,7 +242,9 @@ std::string log_writer_impl::perform_waiting() {
                              ? disk_->perform(*waiting_.front())
                              : wal::error{wal::error_kind::no_space, 0, "no space left for the log"};
     if (!outcome && outcome.failure().kind == wal::error_kind::no_space) {
-      if (config_.reserve && config_.reserve->release())
+      // A standby never discards its log, so it needs the other half for the snapshot with which it returns.
+      if (config_.reserve &&
+          (chooses_snapshots() ? config_.reserve->release() : config_.reserve->release_down_to_half()))
         continue;
       full = outcome.failure().what;
       break;

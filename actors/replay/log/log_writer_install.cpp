@@ -58,6 +58,13 @@ bool log_writer_impl::begin_receiving(const raft::snapshot_meta& meta) {
     verdict =
         space::judge_snapshot(config_.tracker->own(), {meta.index.value, meta.size.value,
                                                        config_.free_bytes() + disk_->log().partial_bytes()});
+  } else if (config_.reserve) {
+    const auto room = config_.free_bytes() + disk_->log().partial_bytes();
+    const bool needs_reserve = room < meta.size.value + space::mib; // a new log file follows the snapshot
+    if (needs_reserve && meta.size.value <= room + config_.reserve->held_bytes()) {
+      while (config_.reserve->release()) {
+      }
+    }
   }
   if (verdict == space::snapshot_verdict::discard_log_first && disk_->lacks(meta) && !base_running_)
     discard_log();

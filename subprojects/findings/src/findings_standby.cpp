@@ -23,7 +23,7 @@ public:
     look_at_diverged();
     if (const auto& trouble = pair_.trouble; !trouble.empty())
       add("standby-trouble", severity::warning, trouble,
-          (pair_.role != "active" && pair_.state == "Connecting"
+          (pair_.role != "active" && pair_.state == "Connecting" && !has_left_for_space()
                ? "this node reconnects by itself once the active node runs, can be reached and accepts it"
                : "correct the cause that the finding names") +
               std::string("; `holdfast system standby` shows each node's view of the pair"));
@@ -32,6 +32,10 @@ public:
 private:
   void add(rule_ref rule, severity how, std::string what, std::string remedy) {
     out_.push_back({rule, how, member_.id, std::move(what), std::move(remedy)});
+  }
+
+  [[nodiscard]] bool has_left_for_space() const {
+    return std::ranges::count(member_.health.errors, "log_space", &msg::error_report::event) > 0;
   }
 
   /// The files are on this node's host, and only the active node takes writes.
@@ -109,8 +113,7 @@ private:
           "if this node was removed, stop it, use ha reset and delete its RS_HA_* settings. Otherwise give both "
           "nodes the same RS_HA_TOKEN and restart them. Only if the other node has lost its data, stop that one "
           "and run on this node: holdfast system active");
-    else if (pair_.state == "Connecting" &&
-             std::ranges::count(member_.health.errors, "log_space", &msg::error_report::event) == 0) // else it has left by itself
+    else if (pair_.state == "Connecting" && !has_left_for_space())
       add("standby-no-active", severity::error,
           active.empty() ? "cannot find an active node" : "cannot reach the active node at " + active,
           "bring the active node back; if it runs and this node was removed, stop this node and use ha reset. "

@@ -285,7 +285,9 @@ def test_inherited_data(place):
 
 
 @pytest.mark.heavy
-def test_standby_returns_on_a_full_disk(place, stack):
+@pytest.mark.parametrize("kept", [0, 1])
+def test_standby_returns_on_a_full_disk(place, stack, kept):
+    """With a key left, the snapshot is larger than what the last entry has left free on the standby's disk."""
     first = place.node("first", extra=options())
     second = place.node("second", extra=options(first))
     stack.enter_context(mounted(second.root, "size=60m"))
@@ -293,7 +295,7 @@ def test_standby_returns_on_a_full_disk(place, stack):
     for number in range(60):
         equal(put_key(first.client(), f"k{number % 30}", bytes(MIB)), 200)
     wait_for(lambda: "the disk is full" in second.log_text(), 30, "the standby to leave")
-    for number in range(30):
+    for number in range(30 - kept):
         first.client().call("DELETE", f"kv/k{number}")
     wait_for(lambda: is_fail_over_safe(first), 60, "the standby to return")
     equal(second.client().request("GET", "/api/v3/kv/k0?consistency=local")[0], 404)
