@@ -358,7 +358,9 @@ def test_services(place, operator):
     file.write_text("{where: active, ttl: 1m, run: [/bin/sleep, 100]}")
     place.node("runner").process = subprocess.Popen([place.holdfast, "-E", url_of(active), "run", "app"],
                                                     env={"RS_BASE_ROOT": active.root, "RS_SERVICES_ROOT": f"{active.root}-system"})
-    expect(operator.run(other, *operator.sees(active, "service-down", name_of(active))) == "somebody", "the holder")
+    operator.sees(active, "service-down", name_of(active))  # from a member that may know only the number of services
+    found, = wait_for(lambda: operator.doctor(other, "service-down"), LIMIT, "doctor to name the service")
+    expect(operator.run(other, *COMMAND.findall(found["Remedy"])) == "somebody", "the holder")
     wait_for(lambda: len(operator.doctor(other, "service-missing") or []) == 2, 10, "doctor to name both other members")
     wait_for(lambda: operator.cli.run(active, "ha", "transfer", name_of(other))[0] == 0, 20, "a switchover", step=0.5)
     operator.run(other, *operator.sees(other, "service-nowhere", name_of(other)))
