@@ -26,7 +26,8 @@ test_packages=(iptables iputils-arping tcpdump strace jq
 gate_packages=("${test_packages[@]}" clang libclang-rt-dev clang-format clang-tidy 'clang-tidy-22 | clang-tidy (>= 1:19)' shellcheck fish zsh
   'chromium | chromium-browser' 'chromium-driver | chromium-chromedriver')
 soak_packages=("${guest_packages[@]}" openssh-client
-  patroni python3-etcd postgresql lintian mmdebstrap debian-archive-keyring prometheus libyaml-cpp-dev) # the last builds earlier releases
+  patroni python3-etcd postgresql lintian mmdebstrap debian-archive-keyring prometheus
+  libyaml-cpp-dev python3-grpcio python3-protobuf python3-h2 python3-selenium) # these build and test earlier releases
 bench_packages=(keepalived wrk rsync syncthing postgresql
   nats-server redis-server time pacemaker pacemaker-cli-utils corosync resource-agents)
 
