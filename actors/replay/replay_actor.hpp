@@ -84,6 +84,7 @@ private:
   struct waiting_read {
     std::uint64_t index = 0; ///< once the round named one
     read_promise promise;
+    bool began_as_active = false; ///< the store then named this node as the active one
   };
 
   // Proposals.
@@ -183,8 +184,8 @@ private:
   bool large_outdated_ = false;        ///< a snapshot was installed meanwhile
   std::deque<msg::apply_ptr> waiting_; ///< the batch of `large_`, and later ones
 
-  std::vector<read_promise> next_round_;
-  std::map<std::uint64_t, std::vector<read_promise>> rounds_; ///< that are out, by context
+  std::vector<waiting_read> next_round_;
+  std::map<std::uint64_t, std::vector<waiting_read>> rounds_; ///< that are out, by context
   std::chrono::steady_clock::time_point last_round_;          ///< when it began
   bool round_timer_ = false;                                  ///< a next_round_atom is on its way
   std::deque<waiting_read> confirmed_;
