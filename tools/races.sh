@@ -33,8 +33,10 @@ build_caf() {
   name=$(basename "$(readlink -f "$(g++ -print-file-name=libcaf_core.so)")")
   [ ! -f "$caf/$name" ] || return 0
   fetch_caf
+  # CAF uses uint64_t without its header, which libstdc++ does not include indirectly from GCC 13 on. It also forms a reference
+  # from a null pointer to an empty tuple, at which the library's assertions would abort.
   find "$caf/libcaf_core/src" -name '*.cpp' -print0 |
-    xargs -0 -P "$(nproc)" -I{} g++ -std=c++17 -w -O0 -g1 -fPIC -fsanitize=thread -c {} -o {}.o
+    xargs -0 -P "$(nproc)" -I{} g++ -std=c++17 -include cstdint -D_GLIBCXX_NO_ASSERTIONS -w -O0 -g1 -fPIC -fsanitize=thread -c {} -o {}.o
   find "$caf/libcaf_core/src" -name '*.o' -print0 |
     xargs -0 g++ -shared -fsanitize=thread -pthread "-Wl,-soname,$name" -o "$caf/$name"
 }

@@ -16,6 +16,7 @@ import time
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
 LONGEST_RUN = 600
+ended_early = []  # names of the runs that did not pass, and so may have covered little
 
 
 def runs(sanitized, plain):
@@ -35,7 +36,7 @@ def runs(sanitized, plain):
                "rotation": ["--rotations", "2"], "standby_cluster": [cli], "removal": [cli], "vip_faults": ["--random", "2"],
                "every_actor": ["active", "passive"], "deltas": [cli], "rendering": [cli], "formation": [cli]}
     files = ("cluster", "console_stream", "monitoring", "sealed", "catch_up", "standby_sync", "inspection", "audit", "isolation",
-             "boot_isos", "boot_http", "etcdctl", "api_ca", "starter")
+             "boot_isos", "boot_http", "etcdctl", "api_ca", "starter", "passive_reads", "deposed_reads")
     return {"runtime": [sanitized / "tests/unit/runtime/unit_runtime"], "tasks": [sanitized / "tests/unit/runtime/unit_tasks"],
             **{name: script(name, *arguments) for name, arguments in scripts.items()},
             **{name: cases(name) for name in files}, "keys": cases("keys", "many_watchers or watches"),
@@ -56,6 +57,8 @@ def reports_of(name, command, **variables):
         ended = subprocess.run(["timeout", str(LONGEST_RUN), *command], stdout=output, stderr=output,
                                env={"RS_IO_THREADS": "4", **os.environ, "TSAN_OPTIONS": options, **variables})
     reports = sorted(folder.glob("report.*"))
+    if ended.returncode != 0 and name != "planted":
+        ended_early.append(name)
     how = "passed" if ended.returncode == 0 else f"DID NOT PASS (exit code {ended.returncode})"
     print(f"{name}: {how} after {time.monotonic() - began:.0f} s; {len(reports)} processes report ({folder})", flush=True)
     return reports
@@ -82,6 +85,8 @@ def main():
         reports += reports_of(f"swarm-{seed}", [*known["swarm"], "--seed", seed])
     if reports:
         sys.exit(f"{len(reports)} processes report races; the first:\n{reports[0].read_text()[:6000]}")
+    for name in ended_early:  # as tools/soak.sh counts them
+        print(f"skipped: the rest of {name}, which did not pass; read its output")
     print("no race is reported, and the planted one was found")
 
 
