@@ -13,6 +13,7 @@ from forwarding_tools import metric, passives
 from harness import wait_for
 from input_tools import contains, equal
 from space_tools import put_key
+from steady import freeze
 
 READS = re.escape('holdfast_request_seconds_count{kind="read"}')
 FAST_REQUESTS = re.escape('holdfast_fast_requests_total{loop="1"}')
@@ -140,14 +141,14 @@ def test_member_without_a_majority_refuses(place):
     equal(put_key(active.client(), "alone", b"old"), 200)
     client = node.client()
     wait_local(active, client, "kv/alone")
-    others = [other.process for other in cluster.nodes if other is not node]
+    others = [other for other in cluster.nodes if other is not node]
     try:
-        for process in others:
-            process.send_signal(signal.SIGSTOP)
+        for other in others:
+            freeze(other)
         status, body = get(client, "kv/alone")
         equal(status, 503)
         expect("No active node" in json.loads(body)["Messages"][0], body)
         equal(get(client, "kv/alone?consistency=local"), (200, b"old"))
     finally:
-        for process in others:
-            process.send_signal(signal.SIGCONT)
+        for other in others:
+            other.process.send_signal(signal.SIGCONT)
