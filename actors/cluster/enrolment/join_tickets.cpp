@@ -21,6 +21,7 @@ using namespace std::chrono_literals;
 constexpr std::uint64_t ticket_life_s = 10 * 60; ///< unless a shorter one is asked for
 /// A root that is replaced after a removal signs after 10 s at the latest, also while members are down.
 constexpr auto longest_settling = 15s;
+constexpr auto longest_issuing = 3s;
 constexpr auto redeem_limit = 25s;
 constexpr const char* unsettled =
     "The cluster is rotating its trust root and token after a removal: try again in a moment";
@@ -45,7 +46,12 @@ awaitable<bool> join_tickets::trust_is_settled(bool for_ticket) {
            !(for_ticket && known_.records().token.holder.empty());
   };
   co_await node_.view(msg::consistency::local);
-  co_return co_await runtime::wait_until(settled, longest_settling);
+  const bool is_settled = co_await runtime::wait_until(settled, longest_settling);
+  // The newcomer pins this node's certificate. One that cannot be renewed stays, so that is no reason to refuse.
+  const std::function<bool()> issued = [this] { return !config_.awaits_certificate(); };
+  if (is_settled && for_ticket)
+    co_await runtime::wait_until(issued, longest_issuing);
+  co_return is_settled;
 }
 
 std::vector<std::string> find_expired_tickets(const msg::object_view& view, std::uint64_t now_ms) {

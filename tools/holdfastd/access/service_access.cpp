@@ -76,6 +76,8 @@ void service::connect_certificates(cluster::cluster_config& config) {
     return out;
   };
   config.awaits_certificate = [this] {
+    if (api_ca_ && api_ca_->issues && api_ca_->is_pending())
+      return serves_generated_certificate();
     const bool awaits = has_wrong_issuer() || needs_separate_certificate();
     if (awaits && !access_failed_)
       access_pause_.cancel();
