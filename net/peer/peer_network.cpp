@@ -184,6 +184,7 @@ peer_network::peer_network(asio::any_io_executor executor, peer_settings setting
 
 peer_network::~peer_network() {
   state_->observer = nullptr;
+  state_->policy = nullptr; // a handshake whose read has already completed still resumes
   error_code ec;
   for (auto& acceptor : state_->acceptors)
     acceptor.close(ec);

@@ -175,6 +175,27 @@ TEST_CASE(
   CHECK(has(fixture.b.seen.failed[0].message, "not admitted: you were removed"));
 }
 
+TEST_CASE("a network that is destroyed at any step of a handshake does not ask its admission policy again") {
+  for (const bool listener : {true, false}) {
+    for (int steps = 0, asked = 0; asked == 0; ++steps) {
+      CAPTURE(listener);
+      CAPTURE(steps);
+      pair_fixture fixture;
+      auto& net = listener ? fixture.a.net : fixture.b.net;
+      net->set_admission([&](const std::string&, link_purpose) {
+        CHECK(net != nullptr);
+        ++asked;
+        return std::optional<std::string>();
+      });
+      const auto dialler = fixture.b.net->dial("a", fixture.at, link_purpose::raft);
+      for (int step = 0; step < steps && asked == 0; ++step)
+        REQUIRE(fixture.io.run_one_for(timing::deadline) == 1);
+      net.reset();
+      fixture.io.poll();
+    }
+  }
+}
+
 TEST_CASE("TLS-06 a swap of credentials leaves live links alone and rules the next handshake") {
   pair_fixture fixture;
   const auto dialler = fixture.b.net->dial("a", fixture.at, link_purpose::raft);
