@@ -5,6 +5,7 @@
 
 `meson setup` must succeed with only the programs and pkg-config files of the set `build`, its dependencies and Debian's essential
 packages. BUILD_ROOT, which has optional parts too, may use only files of the set `all`. debian/control must name the same libraries.
+Debian's python3 must parse every Python file.
 """
 import functools
 import os
@@ -90,7 +91,17 @@ def undeclared(build, files, set_name):
             yield f"the build uses {path}, which `deps.sh {set_name}` does not install (`dpkg -S` names its package)"
 
 
+def newer_syntax(source):
+    """Yields a fault for each Python file that Debian's interpreter, which a fresh machine uses, cannot parse."""
+    files = [path for folder in ("actors", "subprojects", "tests", "tools") for path in (source / folder).rglob("*.py")]
+    program = "import ast, pathlib, sys\nfor name in sys.argv[1:]: ast.parse(pathlib.Path(name).read_bytes(), name)"
+    parsed = subprocess.run(["/usr/bin/python3", "-c", program, *files], check=False, text=True, capture_output=True)
+    if parsed.returncode != 0:
+        yield f"the python3 that deps.sh installs cannot parse a file:\n{parsed.stderr[-800:]}"
+
+
 def faults(source, build):
+    yield from newer_syntax(source)
     for_build, for_tests = (output(source / "tools/deps.sh", "--list", name).splitlines() for name in ("build", "all"))
     control = re.search(r"^Build-Depends:(.*?)^\S", (source / "tools/package/debian/control").read_text(), re.DOTALL | re.MULTILINE)
     for entry in sorted(set(for_build) ^ {entry.strip() for entry in control[1].split(",")}):

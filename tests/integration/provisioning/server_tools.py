@@ -191,8 +191,9 @@ class Mirror(http.server.ThreadingHTTPServer):
         self.origin = f"http://127.0.0.1:{self.server_port}"
         self.requests, self.missing = [], set()
         self.gates = {}  # by user agent, which is the name of the server
+        essential = "Essential: yes\n"
         index = "".join(f"Package: {name}\nVersion: 1\nArchitecture: amd64\nPriority: required\nFilename: pool/{name}.deb\n"
-                        f"{'Essential: yes\n' * (name == 'base-files')}Size: {len(name)}\n"
+                        f"{essential * (name == 'base-files')}Size: {len(name)}\n"
                         f"SHA256: {hashlib.sha256(name.encode()).hexdigest()}\nDescription: dummy\n\n" for name in PACKAGES).encode()
         lists = {"main/binary-amd64/Packages": index, "non-free-firmware/binary-amd64/Packages": b""}
         sums = "".join(f" {hashlib.sha256(data).hexdigest()} {len(data)} {path}\n" for path, data in lists.items())
