@@ -123,7 +123,9 @@ bool elections_are_slow(const msg::member_digest& own, const health_facts& facts
   const auto stalling =
       std::ranges::count_if(facts.others, [](const auto* other) { return other->shows(4); }) +
       (own.shows(4) ? 1 : 0);
-  return stalling > 0 && !is_majority(std::ssize(facts.others) + 1 - stalling, facts);
+  // A member with better links can get the votes of those that this one does not hear.
+  const auto others = facts.link_trouble.empty() ? facts.others.size() : facts.other_voters;
+  return stalling > 0 && !is_majority(static_cast<std::ptrdiff_t>(others) + 1 - stalling, facts);
 }
 
 void own_health::ticked(raft::instant now, raft::duration meant) {

@@ -193,6 +193,10 @@ TEST_CASE("a member that is only slow keeps the role while elections are slow") 
   member.facts.others = {&member.third};
   CHECK(elections_are_slow(own, member.facts));
   CHECK_FALSE(elections_are_slow({}, member.facts));
+  member.facts.link_trouble = "another member reaches 2";
+  CHECK_FALSE(elections_are_slow(own, member.facts));
+  member.facts.others = {&member.second};
+  CHECK(elections_are_slow(own, member.facts));
 
   for (const auto* rule : {"R5", "R9"}) {
     CHECK(moves(digest_with({}, rule), digest_with({})));
