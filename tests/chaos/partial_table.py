@@ -29,7 +29,6 @@ class Row:
     slow: bool = False  # everything still works, so clients wait longer
     reported: bool = True  # `status` must not exit 0 while it lasts
     restarts: bool = False  # repairs reach the members one at a time, so the role may move even if all have the fault
-    latent: bool = False  # a member notices the fault only once it is active, so the role may visit each member
 
 
 ACTORS = {
@@ -67,7 +66,7 @@ ROWS = {
     ("log-disk", "gone"): Row(faults.GoneDisk, EVERYTHING),
     ("file-root", "dead"): Row(faults.DeadDisk, {STORE}),
     ("file-root", "slow"): slow(faults.SlowDisk),
-    ("file-root", "stuck"): Row(faults.StuckDisk, {STORE}, reported=False, latent=True),
+    ("file-root", "stuck"): Row(faults.StuckDisk, {STORE}, reported=False),
     ("file-root", "gone"): Row(faults.GoneDisk, {STORE}),
     ("listener", "dead"): Row(faults.DeadListener, {SERVE}),
     ("listener", "slow"): "the kernel accepts connections; see vip-interface/slow, and rule-09 for a late request loop",
@@ -117,4 +116,4 @@ def role_must_stay(row, victims):
     """No member is better placed than the active one, and it can keep the address."""
     if 1 not in victims:
         return True
-    return victims == MEMBERS and not row.restarts and not row.latent and not row.takes & {VOTE, SERVE, HOLD}
+    return victims == MEMBERS and not row.restarts and not row.takes & {VOTE, SERVE, HOLD}
