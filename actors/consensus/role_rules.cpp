@@ -21,7 +21,8 @@ constexpr unsigned rule_of_reach = 11;
 constexpr unsigned rule_of_services = 12;
 constexpr unsigned rule_of_file_root = 13;
 /// A request notices a failed file root at once, and an idle member only at its next probe, up to a second later.
-constexpr auto others_probe_roots_within = std::chrono::seconds(2);
+/// A stall shows on the others up to 1.5 s after they were asked to sync.
+constexpr auto others_probe_roots_within = std::chrono::milliseconds(2500);
 /// No carrier, a dead listener, a failing health check, file root or clock: clients get no service although consensus works.
 constexpr std::array outage_rules{7U, 8U, 12U, 13U, 14U};
 /// A check that fails wherever the role goes would move it forever. So many moves in a row, each this soon after the last, show

@@ -63,6 +63,15 @@ void file_service::close() {
   config_.watchers = nullptr;
 }
 
+void file_service::on_frame(const std::string& member, const msg::frame_ptr& frame) {
+  current_->on_frame(member, frame);
+  if (!current_->take_root_check() || mode_ != mode::serving)
+    return;
+  root().probe_syncs = true;
+  root().next_probe = {};
+  watch_root();
+}
+
 void file_service::on_setup(msg::files_setup_ptr setup) {
   if (setup)
     setup_ = setup;
@@ -129,7 +138,8 @@ awaitable<void> file_service::probe() {
   auto& state = root();
   state.next_probe = runtime::clock::now() + root_probe_interval;
   // While a call waits, the probe's own read must not count as progress of the disk.
-  const auto depth = state.hang.is_waiting() ? probe_depth::cached : probe_depth::device;
+  const auto idle_depth = std::exchange(state.probe_syncs, false) ? probe_depth::synced : probe_depth::device;
+  const auto depth = state.hang.is_waiting() ? probe_depth::cached : idle_depth;
   auto run = [monitor = state.monitor, depth] {
     monitor->probe(depth);
     return true;

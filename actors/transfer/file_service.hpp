@@ -25,7 +25,7 @@ public:
 
   // As msg::following_files_actor has them. Each keeps the `transfer` that it began with.
   void on_changes(const msg::changes_ptr& batch) { current_->on_changes(batch); }
-  void on_frame(const std::string& member, const msg::frame_ptr& frame) { current_->on_frame(member, frame); }
+  void on_frame(const std::string& member, const msg::frame_ptr& frame);
   void on_setup(msg::files_setup_ptr setup);
   void on_holder(msg::content_holder_ptr holder);
   boost::asio::awaitable<msg::landing_result> receive(msg::upload_wish_ptr wish);

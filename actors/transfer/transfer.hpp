@@ -27,6 +27,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace holdfast::transfer {
@@ -47,6 +48,8 @@ public:
   /// With a reason, this object only reports it and relays downloads; attach an empty_root(). `hung`: even reads may block.
   void set_root_trouble(const std::string& reason, bool hung);
   void set_root_stalled(bool stalled) { facts_.root_stalled = stalled; }
+  /// Whether frames::check_root has arrived since the last call.
+  [[nodiscard]] bool take_root_check() { return std::exchange(facts_.root_check_requested, false); }
   void describe_state(runtime::actor_state& out) const;
   [[nodiscard]] msg::file_refusal not_ready() const;
 

@@ -33,6 +33,7 @@ struct transfer_facts {
   /// `shares_tree_with` (tree_keeper), all others (transfer, transfer_links, puller, upload_book).
   msg::files_status status;
   bool root_stalled = false; ///< see hang_detector::is_stalled() (transfer)
+  bool root_check_requested = false; ///< see frames::check_root (set by transfer_links, cleared by transfer)
   std::map<std::string, msg::files_state> heard; ///< by raft id, as each member said (transfer_links)
   std::map<std::string, std::chrono::steady_clock::time_point> heard_at; ///< the same (transfer_links)
   std::map<std::string, std::chrono::microseconds> round_trips; ///< of idle links, by raft id (link_pace)

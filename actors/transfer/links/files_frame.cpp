@@ -45,6 +45,7 @@ void layout(auto& field, wire::is<frames::probe, frames::echo> auto& m) {
 void layout(auto& field, wire::is<frames::progress> auto& m) {
   field.text(m.upload, longest_text).varint(m.bytes);
 }
+void layout(auto&, wire::is<frames::check_root> auto&) {}
 void layout(auto& field, wire::is<files_frame> auto& frame) {
   const auto body = [&](auto& m) { layout(field, m); };
   field.constant(frame_version).one_of(frame, body, 1);

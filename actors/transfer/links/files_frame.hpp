@@ -105,11 +105,17 @@ struct root_failed {
   bool operator==(const root_failed&) const = default;
 };
 
+/// 14: the active member's file root is stalled. The receiver syncs its own, so that the role does not move into the same stall.
+/// Releases before 0.6.0 ignore it.
+struct check_root {
+  bool operator==(const check_root&) const = default;
+};
+
 } // namespace frames
 
 using files_frame = std::variant<frames::state, frames::offer, frames::whole, frames::held, frames::who,
                                  frames::drop, frames::doubt, frames::unpack, frames::probe, frames::echo,
-                                 frames::progress, frames::damaged, frames::root_failed>;
+                                 frames::progress, frames::damaged, frames::root_failed, frames::check_root>;
 
 /// The caller keeps lists within most_frame_blobs.
 [[nodiscard]] std::string encode_frame(const files_frame& frame);

@@ -70,6 +70,8 @@ void transfer_links::take(const std::string& member, const files_frame& frame) {
     ++doubts_;
   } else if (const auto* probe = std::get_if<frames::probe>(&frame)) {
     send(frames::echo{probe->stamp_us}, member);
+  } else if (std::holds_alternative<frames::check_root>(frame)) {
+    facts_.root_check_requested = true;
   }
 }
 
@@ -146,9 +148,11 @@ awaitable<void> transfer_links::forget_deleted(std::vector<msg::blob_id> ids) {
 void transfer_links::tell() {
   const auto now = steady::now();
   forget_old(now);
-  if (now - told_ < state_interval)
+  if (now - told_ < state_interval && facts_.root_stalled == fitness_.root_stalled)
     return;
   told_ = now;
+  if (facts_.root_stalled && facts_.setup->active)
+    send(frames::check_root{});
   if (facts_.status.own.root_failed)
     send(frames::root_failed{facts_.status.own});
   else

@@ -31,6 +31,13 @@ int read_from_device(int file) {
   return ::pread(file, block.data(), block.size(), 0) < 0 && is_device_error(errno) ? errno : 0;
 }
 
+/// Returns an errno, or 0. The sync of an unchanged inode would not wait for the journal.
+int touch_and_sync(int root, const std::string& path) {
+  const net::unique_fd folder(::openat(root, path.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+  const bool done = folder.valid() && ::futimens(folder.get(), nullptr) == 0 && ::fsync(folder.get()) == 0;
+  return !done && is_device_error(errno) ? errno : 0;
+}
+
 } // namespace
 
 root_probe::root_probe(std::string path, net::unique_fd root, const mount_record& mounts)
@@ -73,7 +80,10 @@ std::string root_probe::check_area(probe_depth depth) const {
   const net::unique_fd file(::openat(root_.get(), format.c_str(), O_RDWR | O_NOFOLLOW | O_CLOEXEC));
   if (const int code = errno; !file.valid())
     return failed(format, code);
-  return failed(format, depth == probe_depth::cached ? 0 : read_from_device(file.get()));
+  if (const int code = depth == probe_depth::cached ? 0 : read_from_device(file.get()); code != 0)
+    return failed(format, code);
+  const auto folder = area_path("tmp");
+  return failed(folder, depth == probe_depth::synced ? touch_and_sync(root_.get(), folder) : 0);
 }
 
 std::uint64_t completed_requests(std::uint64_t device) {

@@ -1,4 +1,4 @@
-// Checks whether the open file root still works. It changes nothing on the disk and syncs nothing. Blocks; thread-safe.
+// Checks whether the open file root still works. It changes no file. Blocks; thread-safe.
 #pragma once
 
 #include "actors/transfer/root/mount_record.hpp"
@@ -13,6 +13,7 @@ enum class probe_depth : std::uint8_t {
   unprepared, ///< .holdfast need not exist yet
   cached,     ///< the kernel can respond from memory
   device,     ///< also reads one block from the device
+  synced,     ///< also updates and syncs the time of a directory, which waits for the file system's journal
 };
 
 class root_probe {

@@ -23,6 +23,7 @@ struct root_state {
   std::shared_ptr<root_history> history = std::make_shared<root_history>();
   std::weak_ptr<void> probing; ///< held while a probe or an attempt to open runs
   std::chrono::steady_clock::time_point next_probe;
+  bool probe_syncs = false; ///< the next probe does
   hang_detector hang;
   reopen_backoff backoff;
   /// Used while the root has failed, because the regular threads may be stuck. Made at the first failure.

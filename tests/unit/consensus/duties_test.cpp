@@ -109,9 +109,9 @@ TEST_CASE("R13: a failed file root is a fault at once, and unstable for 10 s aft
 TEST_CASE("R13 moves the role only after the others have had time to probe their roots") {
   role_situation present{
       digest_with({part::file_root}, "R13"), true, false, {{{1, 2}, digest_with({}), true}}};
-  present.ill_for = 1s;
-  CHECK_FALSE(role_rules(present, {}, {1}));
   present.ill_for = 2s;
+  CHECK_FALSE(role_rules(present, {}, {1}));
+  present.ill_for = 2500ms;
   CHECK(role_rules(present, {}, {1}));
   present.ill_for = 0s;
   present.own = digest_with({part::transfer}, "R1");

@@ -22,6 +22,7 @@ std::vector<files_frame> one_of_each() {
   state.full = true;
   return {frames::state{state},
           frames::root_failed{state},
+          frames::check_root{},
           frames::offer{"upload", "rocketskates", "_files", "a/b.img", 5'000'000'000, frame_id(1), true, "b"},
           frames::offer{"upload", "", "_isos", "c", std::nullopt, std::nullopt, false, ""},
           frames::whole{"upload", {frame_id(2), 42}},
