@@ -223,6 +223,12 @@ public:
 
   void watch(const std::string& endpoint, const request& what, const std::string& first,
              const std::function<bool(const std::string&)>& each) override {
+    exchange(endpoint, what, first,
+             [&each](const std::string& text) { return each(text) ? std::optional(std::string()) : std::nullopt; });
+  }
+
+  void exchange(const std::string& endpoint, const request& what, const std::string& first,
+                const frame_responder& each) override {
     const auto url = locate(endpoint, what);
     // Pings find a server that died, or a virtual IP that moved, without a close.
     judge_servers(client_, ca_file_, says_, watch_silence);
@@ -321,28 +327,35 @@ private:
   }
 
   asio::awaitable<std::string> read_socket(net::http_url url, header_list headers, std::string first,
-                                           std::function<bool(const std::string&)> each, unsigned& status) {
+                                           frame_responder each, unsigned& status) {
     auto opened = co_await client_.connect_websocket(url, std::move(headers), 10s);
     status = opened.status;
     if (http_status::is_error(opened.status)) // says more than that the websocket was declined
       co_return error_text({opened.status, {}, opened.body});
     if (!opened.socket)
       co_return opened.failure.message;
-    opened.socket->send(std::move(first));
-    asio::steady_timer brief(io_, limit_);
-    if (limit_ != call_time)
-      brief.async_wait([socket = opened.socket](const boost::system::error_code& cancelled) {
-        if (!cancelled)
-          socket->close("too late");
-      });
+    asio::steady_timer brief(io_);
+    const auto send = [&](std::string text) {
+      opened.socket->send(std::move(text));
+      brief.expires_after(limit_);
+      if (limit_ != call_time)
+        brief.async_wait([socket = opened.socket](const boost::system::error_code& cancelled) {
+          if (!cancelled)
+            socket->close("too late");
+        });
+    };
+    send(std::move(first));
     for (;;) {
       const auto text = co_await opened.socket->receive();
       if (!text)
         co_return "the server closed the stream";
-      if (!each(*text)) {
+      auto response = each(*text);
+      if (!response) {
         opened.socket->close("done");
         co_return "";
       }
+      if (!response->empty())
+        send(std::move(*response));
     }
   }
 

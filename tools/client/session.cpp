@@ -441,14 +441,23 @@ bool session::finds_holdfast() {
   return honours_keys_;
 }
 
-void session::watch(const std::string& path, const std::string& first,
-                    const std::function<bool(const std::string&)>& each) {
+request session::stream_request(const std::string& path, query parameters) {
   connect();
   request what;
   what.path = path;
+  what.parameters = std::move(parameters);
   decorate(what);
   asked_ = endpoint_;
-  how_->watch(endpoint_, what, first, each);
+  return what;
+}
+
+void session::watch(const std::string& path, const std::string& first,
+                    const std::function<bool(const std::string&)>& each) {
+  how_->watch(endpoint_, stream_request(path), first, each);
+}
+
+void session::exchange(const std::string& path, const std::string& first, const frame_responder& each) {
+  how_->exchange(endpoint_, stream_request(path), first, each);
 }
 
 void session::keep_watching(const std::string& path, const std::string& first,
@@ -480,13 +489,7 @@ void session::keep_watching(const std::string& path, const std::string& first,
 }
 
 void session::follow(const msg::stream::hello& hello, const frame_taker& take) {
-  connect();
-  request what;
-  what.path = "system/standby/stream";
-  what.parameters = {{"content", "log"}};
-  decorate(what);
-  asked_ = endpoint_;
-  how_->follow(endpoint_, what, hello, take);
+  how_->follow(endpoint_, stream_request("system/standby/stream", {{"content", "log"}}), hello, take);
 }
 
 } // namespace holdfast::cli

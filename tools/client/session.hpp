@@ -49,6 +49,8 @@ public:
   void pause(std::chrono::milliseconds span) { how_->pause(span); }
   void watch(const std::string& path, const std::string& first,
              const std::function<bool(const std::string&)>& each);
+  /// As watch(), but `each` can send further frames.
+  void exchange(const std::string& path, const std::string& first, const frame_responder& each);
   /// As watch(), but once the stream has worked it reconnects, also to other members, and calls `resumed` each time. Gives up
   /// when the credentials are refused or no server responds for a minute.
   void keep_watching(const std::string& path, const std::string& first,
@@ -113,6 +115,8 @@ private:
   void fetch_token();
   void begin_with(const std::string& endpoint);
   void decorate(request& what) const;
+  /// Connects first, which may change endpoint_.
+  [[nodiscard]] request stream_request(const std::string& path, query parameters = {});
   [[nodiscard]] std::string authorization() const;
   [[nodiscard]] std::string judge(const std::string& shown, const std::string& authority);
   reply reach(const request& what, const sender& send);

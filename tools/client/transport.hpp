@@ -19,6 +19,8 @@ namespace holdfast::cli {
 
 using query = std::vector<std::pair<std::string, std::string>>;
 using header_list = std::vector<std::pair<std::string, std::string>>;
+/// Takes a websocket's text frame. Returns the frame to send, an empty string to send none, or nothing to close the stream.
+using frame_responder = std::function<std::optional<std::string>(const std::string&)>;
 
 struct request {
   std::string method = "GET";
@@ -145,6 +147,11 @@ public:
   /// closes. `parameters` go into the query.
   virtual void watch(const std::string& endpoint, const request& what, const std::string& first,
                      const std::function<bool(const std::string&)>& each) = 0;
+  /// As watch(), but `each` can send further frames. The limit of be_brief() applies to each one that is sent.
+  virtual void exchange(const std::string& endpoint, const request& /*what*/, const std::string& /*first*/,
+                        const frame_responder& /*each*/) {
+    throw failure{"no stream to " + endpoint + " can be opened from here"};
+  }
   /// Opens the log's stream and says hello. Returns when `take` said false, or else throws failure: why it ended.
   virtual void follow(const std::string& endpoint, const request& /*what*/,
                       const msg::stream::hello& /*hello*/, const frame_taker& /*take*/) {

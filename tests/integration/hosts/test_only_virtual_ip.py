@@ -82,8 +82,19 @@ def test_diagnostics_reach_every_member(site):
     site.ok("files", "wait", "--all", "30s")
 
 
+def connections_opened(site):
+    """By all members, from the kernel's counters."""
+    count = 0
+    for node in site.cluster.nodes:
+        names, values = (line.split() for line in sh(f"ip netns exec {site.rig.ns(node.k)} grep ^Tcp: /proc/net/snmp").splitlines())
+        count += int(values[names.index("ActiveOpens")])
+    return count
+
+
 def test_support_has_each_members_own_data(site):
+    before = connections_opened(site)
     site.ok("support", str(site.folder / "bundle.tar.gz"))
+    opened, traced = connections_opened(site) - before, 0
     with tarfile.open(site.folder / "bundle.tar.gz") as archive:
         parts = {one.name: archive.extractfile(one).read().decode() for one in archive if one.isfile()}
     equal({name: text for name, text in parts.items() if name.endswith("missing.txt")}, {})
@@ -93,6 +104,11 @@ def test_support_has_each_members_own_data(site):
         contains(own["interfaces.json"], f"10.88.0.1{node.k}/")
         contains(own["metrics.txt"], "holdfast_")
         equal({json.loads(line)["Node"] for line in own["journal.jsonl"].splitlines()}, {own_id(node)})
+        actors = sorted(row["Name"] for row in json.loads(own["actors.json"]) if not row["Name"].startswith("peer:"))
+        equal(sorted(row["Actor"] for row in map(json.loads, own["last-messages.jsonl"].splitlines()) if row["Kind"] == "traced"), actors)
+        traced += len(actors)
+    # Each console stream connects to both other members. On a slow host, a stream for each actor uses up the time limit.
+    expect(opened < 2 * traced, f"{opened} connections for {traced} actors")
 
 
 def test_the_relay_adds_no_permission(site):

@@ -60,12 +60,17 @@ public:
     }
   }
 
-  /// The console stream of any member serves all members.
   void watch(const std::string& endpoint, const request& what, const std::string& first,
              const std::function<bool(const std::string&)>& each) override {
-    if (last_was_relayed_ && what.path.ends_with("/system/console"))
+    if (streams_through_relay(what))
       return server().watch(relay_.server.endpoint, what, first, each);
     direct_->watch(endpoint, what, first, each);
+  }
+  void exchange(const std::string& endpoint, const request& what, const std::string& first,
+                const frame_responder& each) override {
+    if (streams_through_relay(what))
+      return server().exchange(relay_.server.endpoint, what, first, each);
+    direct_->exchange(endpoint, what, first, each);
   }
   std::string get_unverified(const std::string& endpoint, const std::string& path) override {
     return direct_->get_unverified(endpoint, path);
@@ -78,6 +83,11 @@ public:
   }
 
 private:
+  /// The console stream of any member serves all members.
+  [[nodiscard]] bool streams_through_relay(const request& what) const {
+    return last_was_relayed_ && what.path.ends_with("/system/console");
+  }
+
   transport& server() {
     if (!server_) {
       server_ = relay_.make_transport();

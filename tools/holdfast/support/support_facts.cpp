@@ -20,6 +20,8 @@
 #include <filesystem>
 #include <functional>
 #include <memory>
+#include <optional>
+#include <span>
 #include <utility>
 
 namespace holdfast::cli {
@@ -53,10 +55,13 @@ private:
   std::string missing_;
 };
 
-/// The lines that a member's console stream answers one command with, up to the line of the kind `last`.
-std::string console_answer(session& member, const std::string& command, const std::string& last) {
-  std::string out;
-  member.watch("system/console", command, [&](const std::string& message) {
+/// Appends the responses of a member's console stream to `commands`, each of which ends with a line of the kind `last`.
+/// They share one stream, because each stream makes the member connect to all others. `out` keeps its lines after a failure.
+void ask_console(session& member, std::span<const std::string> commands, const std::string& last,
+                 std::chrono::steady_clock::time_point deadline, std::string& out) {
+  if (commands.empty())
+    return;
+  member.exchange("system/console", commands.front(), [&](const std::string& message) -> std::optional<std::string> {
     bool ended = false;
     for (const auto& line : split_words(message, "\n")) {
       const document told = parse_json(line, "a line of the console's stream");
@@ -67,9 +72,14 @@ std::string console_answer(session& member, const std::string& command, const st
       if (kind != "hello" && kind != "done")
         out += line + "\n";
     }
-    return !ended && out.size() < most_support_bytes;
+    if (ended)
+      commands = commands.subspan(1);
+    if (commands.empty() || out.size() >= most_support_bytes)
+      return std::nullopt;
+    if (ended && std::chrono::steady_clock::now() >= deadline)
+      throw failure{"timed out"};
+    return ended ? commands.front() : std::string();
   });
-  return out;
 }
 
 std::string host_text() {
@@ -193,24 +203,31 @@ support_parts facts_of_member(session& member, const std::string& id,
     add_member_crashes(out, member);
   });
   const auto only = R"("Id":1,"Members":[)" + msg::json_string(id) + "]}";
-  add("journal.jsonl", [&] {
-    return console_answer(member, R"({"Do":"history","Kinds":["journal","node"],"Last":5000,)" + only,
-                          "done");
-  });
-  add("slowest-writes.jsonl",
-      [&] { return console_answer(member, R"({"Do":"trace","Slow":true,)" + only, "done"); });
-  add("last-messages.jsonl", [&] {
-    std::string lines;
+  const auto add_response = [&](const std::string& name, const std::string& command, const std::string& last) {
+    add(name, [&] {
+      std::string lines;
+      ask_console(member, {&command, 1}, last, deadline, lines);
+      return lines;
+    });
+  };
+  add_response("journal.jsonl", R"({"Do":"history","Kinds":["journal","node"],"Last":5000,)" + only, "done");
+  add_response("slowest-writes.jsonl", R"({"Do":"trace","Slow":true,)" + only, "done");
+  add_response("waits.jsonl", R"({"Do":"why","Id":1})", "waits");
+  // This takes longest, so it comes last, and a part of it is kept.
+  std::string messages;
+  const bool complete = out.attempt("last-messages.jsonl", [&] {
+    if (std::chrono::steady_clock::now() >= deadline)
+      throw failure{"timed out"};
+    std::vector<std::string> traces;
     const document actors = member.get("system/actors");
     for (const auto& actor : actors.GetArray()) {
-      const auto command =
-          R"({"Do":"trace","ForMs":1,"Actor":)" + msg::json_string(text(actor, "Name")) + "," + only;
-      if (std::chrono::steady_clock::now() < deadline && !text(actor, "Name").starts_with("peer:"))
-        lines += console_answer(member, command, "traced");
+      if (const auto name = text(actor, "Name"); !name.starts_with("peer:"))
+        traces.push_back(R"({"Do":"trace","ForMs":1,"Actor":)" + msg::json_string(name) + "," + only);
     }
-    return lines;
+    ask_console(member, traces, "traced", deadline, messages);
   });
-  add("waits.jsonl", [&] { return console_answer(member, R"({"Do":"why","Id":1})", "waits"); });
+  if (complete || !messages.empty())
+    out.add("last-messages.jsonl", [&] { return messages; });
   return out.take();
 }
 
