@@ -85,13 +85,13 @@ def corrected_rapidjson(build: Path) -> Path:
     return copy.parent
 
 
-def tidy_command(names: list[str], build: Path, flags: list[str]) -> list[str]:
+def tidy_command(names: list[str], build: Path, flags: list[str], checks: str) -> list[str]:
     text = "".join(f'#include "{name}" // NOLINT(bugprone-suspicious-include)\n' for name in names)
     # Only under this name does the analyzer enter included sources.
     unit = build / f"lint/UnifiedSource{hashlib.sha256(text.encode()).hexdigest()[:12]}.cpp"
     unit.write_text(text)
     return [TIDY, "--quiet", "--config-file=.clang-tidy", f"--header-filter=/({'|'.join(map(re.escape, names))})$",
-            "--checks=-clang-diagnostic-*", str(unit), "--", *flags]
+            checks, str(unit), "--", *flags]
 
 
 def component(name: str) -> str:
@@ -101,15 +101,16 @@ def component(name: str) -> str:
     return next((folder for folder in folders if os.path.dirname(folder) in CONTAINERS), Path(name).parts[0])
 
 
-def tidy_commands(names: list[str], build: Path) -> Iterator[list[str]]:
+def tidy_commands(names: list[str], build: Path, analyzer: bool) -> Iterator[list[str]]:
     """The largest component first, so that the processors finish together."""
     flags = ["-xc++", "-w", f"-I{Path.cwd()}", "-isystem", str(corrected_rapidjson(build)), *compiler_flags(build),
              "-Xclang", "-analyzer-config", "-Xclang", "mode=shallow"]
+    checks = "--checks=-clang-diagnostic-*" + ("" if analyzer else ",-clang-analyzer-*")
     units: dict[str, list[str]] = {}
     for name in names:
         units.setdefault(component(name), []).append(name)
     for members in sorted(units.values(), key=lambda unit: -sum(map(os.path.getsize, unit))):
-        yield tidy_command(members, build, flags)
+        yield tidy_command(members, build, flags, checks)
 
 
 def skipped_for_version(tool: str) -> bool:
@@ -122,12 +123,12 @@ def skipped_for_version(tool: str) -> bool:
     return True
 
 
-def commands(files: list[Path], build: Path) -> Iterator[list[str]]:
+def commands(files: list[Path], build: Path, analyzer: bool) -> Iterator[list[str]]:
     cpp, python, shell = ([str(path) for path in files if language(path) == kind] for kind in ("c++", "python", "shell"))
     if cpp and not skipped_for_version("clang-format"):
         yield ["clang-format", "--dry-run", "--Werror", *cpp]
     if cpp and shutil.which(TIDY):
-        yield from tidy_commands(cpp, build)
+        yield from tidy_commands(cpp, build, analyzer)
     elif cpp:
         print(f"skipped: {TIDY} is not installed; run tools/deps.sh")
     if shell:
@@ -157,7 +158,7 @@ def unit_files(command: list[str]) -> list[str]:
 def split_unit(command: list[str]) -> list[list[str]]:
     names, split = unit_files(command), command.index("--")
     middle, build = len(names) // 2, Path(command[split - 1]).parents[1]
-    return [tidy_command(half, build, command[split + 1:]) for half in (names[:middle], names[middle:]) if half]
+    return [tidy_command(half, build, command[split + 1:], command[split - 2]) for half in (names[:middle], names[middle:]) if half]
 
 
 def passes(command: list[str]) -> bool:
@@ -187,6 +188,7 @@ def main() -> int:
     parser.add_argument("build", metavar="BUILD", type=Path)
     parser.add_argument("--root", type=Path, default=Path(__file__).resolve().parents[1], help="the repository to lint")
     parser.add_argument("--base", default=LAST_EXEMPT_COMMIT, help="the commit whose files are exempt")
+    parser.add_argument("--analyzer", action="store_true", help="also run clang's static analyzer, which takes much longer")
     options = parser.parse_args()
     build = options.build.resolve()
     if not (build / "compile_commands.json").exists():
@@ -198,7 +200,7 @@ def main() -> int:
         print(f"skipped: linting needs a clone with the history back to {options.base}: {error.stderr.strip()}")
         return SKIP
     with ThreadPoolExecutor(os.cpu_count()) as pool:
-        results = list(pool.map(passes, commands(files, build)))
+        results = list(pool.map(passes, commands(files, build, options.analyzer)))
     print(f"{len(files)} new files; {results.count(False)} of {len(results)} checks have findings")
     return 0 if all(results) else 1
 

@@ -23,6 +23,7 @@ tests-of-0.4.0  12  the same for that release
 tests-of-0.5.0  20  the same for that release
 sanitize        35  the integration tests of the daemon under ASan and UBSan
 sanitize-units  15  libraries, decoders and the store under ASan and UBSan
+analyzer        20  lint with the static analyzer of clang
 operating       55  web UI, alerts with Prometheus, and packages under systemd
 pairs           25  synchronous pairs under long loads and 1,000 kills
 operators       30  200 sequences of backups, restores, promotions and other operator actions
@@ -180,6 +181,7 @@ run_part() {
     tests-of-*) step python3 tests/previous/earlier_tests.py "$build" "${kind#tests-of-}" ;;
     sanitize) step env -u HOLDFAST_SOAK tools/sanitize.sh daemon ;;
     sanitize-units) step env -u HOLDFAST_SOAK tools/sanitize.sh units ;;
+    analyzer) step python3 tools/lint.py --analyzer "$build" ;;
     operating)
       step env HOLDFAST_QUIET_MACHINE=1 "${pytest[@]}" tests/integration/monitoring/test_page.py
       integration monitoring/alert_rules.py --prometheus

@@ -35,8 +35,8 @@ def check(source, real_build, root, build):
         for name, text in FAULTS.values():
             (root / folder / name).write_text(text)
 
-    def expect_findings(tools):
-        result = subprocess.run([sys.executable, source / "tools/lint.py", build, "--root", root, "--base", "release"],
+    def expect_findings(tools, *options):
+        result = subprocess.run([sys.executable, source / "tools/lint.py", build, "--root", root, "--base", "release", *options],
                                 capture_output=True, text=True)
         found = set(re.findall(r"== (\S+) failed", result.stdout))
         assert (found, result.returncode) == (tools, int(bool(tools))), result
@@ -73,6 +73,12 @@ def check(source, real_build, root, build):
             (root / f"actors/{name}/{name}.cpp").write_text(f"int {name} = {len(edited)};\n")
         (build / "compile_commands.json").write_text(json.dumps([{"command": f"c++ -std=c++23 -Itarget{len(edited)} -c main.cpp"}]))
         assert sorted(re.findall(r"clang-tidy reads actors/(\w+)", expect_findings(set()))) == edited
+
+    (root / "null.cpp").write_text("int first(bool given) {\n  int value = 1;\n  int* found = given ? &value : nullptr;\n"
+                                   "  return *found;\n}\n")
+    expect_findings(set())
+    expect_findings(installed & {"clang-tidy"}, "--analyzer")
+    (root / "null.cpp").unlink()
 
     add_faults("tests")
     expect_findings(installed - {"mypy"})
