@@ -58,6 +58,13 @@ class ServiceServer(Server):
     def wait_service(self, name, **wanted):
         wait_for(lambda: wanted.items() <= self.service(name).items(), 20, f"{name} on {self.name} to have {wanted}")
 
+    def wait_listed(self, count):
+        """Until all members together list so many services. The command fails while a member is slow to respond."""
+        def listed():
+            done = self.run("services")
+            return done.returncode == 0 and sum(one["Where"] != "" for one in json.loads(done.stdout)) == count
+        wait_for(listed, 20, "the daemons to see the services", step=0.2)
+
     def processes(self, *names):
         """Those in this server's network namespace that have one of these names, or all."""
         found = []

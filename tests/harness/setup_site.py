@@ -64,7 +64,9 @@ class Server:
         self.start()
 
     def run(self, words, given=""):
-        return subprocess.run([*self.command(), *shlex.split(words)], input=given, capture_output=True, text=True, timeout=DEADLINE)
+        """At the daemons' priority. They would otherwise starve the CLI on a busy machine, until its own time limits pass."""
+        return subprocess.run(["nice", "-n", "-10", *self.command(), *shlex.split(words)], input=given, capture_output=True, text=True,
+                              timeout=DEADLINE)
 
     def ask(self, words, given=""):
         done = self.run(words, given)

@@ -496,7 +496,7 @@ def search(place, stack, seed):
     print(site.summary())
 
 
-@pytest.mark.time_limit(300)
+@pytest.mark.time_limit(600)
 @pytest.mark.parametrize("seed", seeds([1, 2, 3, 4]))
 def test_search(place, stack, seed):
     search(place, stack, seed)

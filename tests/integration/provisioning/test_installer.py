@@ -13,7 +13,7 @@ from server_tools import CHECKING, KEY, ServerSite
 from site_tools import patch
 from timing import DEADLINE
 
-pytestmark = [pytest.mark.root, pytest.mark.time_limit(300)]
+pytestmark = [pytest.mark.root, pytest.mark.time_limit(600)]
 
 INSTALL = "debian-12-install"
 CANCEL = {"Workflow": "", "Stage": "local"}

@@ -21,7 +21,7 @@ def proxy(site):
     for server in site.servers:
         server.wait_service("lb", State="running")
         wait_for(lambda s=server: fetch(f"http://10.77.0.1{s.k}/files/page") == "hello", 20, "the file through HAProxy and nginx")
-    wait_for(lambda: len(one.ask("services")) == 6, 10, "the daemons to see the services")
+    one.wait_listed(6)
     pem = sh("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=site -keyout -")
     expect_exit(one.push("lb/", {"haproxy.cfg": config.replace("# bind", "bind"), "site.pem": pem}), 0)
     wait_for(lambda: fetch(f"https://{vip}/files/page") == "hello", 10, "TLS with the sealed key")

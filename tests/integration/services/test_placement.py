@@ -26,10 +26,6 @@ def transfer(server, target=""):
     wait_for(lambda: server.run(f"ha transfer {target}").returncode == 0, 20, "a switchover", step=0.5)
 
 
-def wait_listed(server, count):
-    wait_for(lambda: sum(one["Where"] != "" for one in server.ask("services")) == count, 20, "the daemons to see the services", step=0.2)
-
-
 def wait_running(server, name, version):
     wait_for(lambda: starts(server, name)[-1:] == [version] and server.service(name)["ConfigRevision"] != 0 and
              server.service(name)["State"] == "running", 20, f"{server.name} to run {version}")
@@ -51,7 +47,7 @@ def test_last_good(site):
     expect_exit(first.push("app/", {"v": "old"}, ""), 0)  # a service without a configuration would move the role
     for server in (first, second):
         server.define("app", **app)
-    wait_listed(first, 2)
+    first.wait_listed(2)
     wait_running(first, "app", "old")
     expect_exit(first.push("app/", {"v": "good", "key": "hunter2"}, "--wait --timeout 2m --seal key"), 0)
     for version in ("typo1", "typo2"):
@@ -62,7 +58,7 @@ def test_last_good(site):
     wait_for(lambda: first.ask("kv get .holdfast/services/app/good")["RejectedId"] == f"{revision}-1", 10, "the cluster to know")
     expect("hunter2" not in first.run("kv list .holdfast/").stdout, "a sealed file was stored in plain text")
     late.define("app", **app)
-    wait_listed(first, 3)
+    first.wait_listed(3)
     site.check_whole()
     first.power_off()
     successor = site.holder(other_than=first)
@@ -91,7 +87,7 @@ def test_order(site):
         server.define("eager", where="active", ttl="20s", start_timeout="1h", config="eager/", user="nobody",
                       run=["/bin/sh", "-c", f"test -e {ready} || exit 1; {APP}"])
     (first.system / "ready").touch()
-    wait_listed(first, 9)
+    first.wait_listed(9)
     wait_running(first, "eager", "old")
     expect_exit(first.push("eager/", {"v": "new"}), 0)
     wait_for(lambda: lines_of(events) == ["app-1-starts"], 10, "the first start")
@@ -116,7 +112,7 @@ def test_lacking_member(site):
     for server in (first, third):
         server.define("app", where="active", ttl="10s", run=["/bin/sleep", "1000"])
     first.ask(f"ha priority {lacking.name} 200")
-    wait_listed(first, 2)
+    first.wait_listed(2)
     site.check_whole()
     transfer(first)
     expect(site.holder(other_than=first) is third, "the switchover chose the member without the service")
@@ -142,7 +138,7 @@ def test_in_a_pair(site):
         server.define("app", where="all", config="app/", user="nobody", run=["/bin/sh", "-c", APP])
         server.define("db", where="active", ttl="30s", stop_timeout="1m",
                       run=["/bin/sh", "-c", "trap 'sleep 2; echo saved >>starts; exit' TERM; echo started >>starts; sleep 1000 & wait"])
-    wait_listed(active, 4)
+    active.wait_listed(4)
     expect_exit(active.push("app/", {"v": "good"}), 0)
     expect(starts(standby) == ["good"], "--wait did not wait for the standby")
     expect_exit(active.push("app/", {"v": "typo"}), 1, "rolled back")

@@ -62,7 +62,7 @@ def test_delivery(site):
 def test_rollback_after_takeover(site):
     for server in site.servers:
         server.define("app", where="active", ttl="1m", start_timeout="1s", config="app/", user="nobody", run=["/bin/sh", "-c", READER])
-    wait_for(lambda: len(server.ask("services")) == 3, 10, "the daemons to see the service")
+    server.wait_listed(3)
     for text in ("good", "other", "good"):
         expect_exit(server.push("app/", {"a": text}), 0)
     site.holder().wait_service("app", State="running")

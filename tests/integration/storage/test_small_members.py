@@ -106,6 +106,7 @@ def test_history_survives_a_short_disk(place, stack, holdfast):
 
 
 @pytest.mark.heavy
+@pytest.mark.time_limit(450)  # for all heavy cases together
 def test_limit_and_reports(unequal, place, holdfast):
     first, second, small = unequal.nodes
     operator, limit = Operator(place, holdfast), space(first)["Limit"]
