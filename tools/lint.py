@@ -26,6 +26,10 @@ TIDY = "clang-tidy-22"
 LANGUAGES = {".cpp": "c++", ".hpp": "c++", ".py": "python", ".sh": "shell"}
 # Each folder directly below one of these is a component, whose files clang-tidy reads as one translation unit.
 CONTAINERS = ("actors", "subprojects", "tools", "tests", "tests/unit", "tools/chaos/simulation")
+# Parsing the libraries' headers takes most of a small unit's time, so the small components of each of these share one unit.
+# Those of the other containers are programs, which all define main().
+SHARING_CONTAINERS = ("actors", "subprojects", "tests/unit")
+SMALL_COMPONENT = 100_000  # bytes
 # Debian 12's RapidJSON assigns to a const member in a function that nothing calls. clang 19 and later reject it.
 RAPIDJSON = Path("/usr/include/rapidjson")
 RAPIDJSON_FAULT = "GenericStringRef& operator=(const GenericStringRef& rhs) { s = rhs.s; length = rhs.length; }"
@@ -101,15 +105,28 @@ def component(name: str) -> str:
     return next((folder for folder in folders if os.path.dirname(folder) in CONTAINERS), Path(name).parts[0])
 
 
+def size_of(names: list[str]) -> int:
+    return sum(map(os.path.getsize, names))
+
+
+def translation_units(names: list[str]) -> list[list[str]]:
+    components: dict[str, list[str]] = {}
+    for name in names:
+        components.setdefault(component(name), []).append(name)
+    units: dict[str, list[str]] = {}
+    for folder, members in components.items():
+        container = os.path.dirname(folder)
+        shares = container in SHARING_CONTAINERS and size_of(members) < SMALL_COMPONENT
+        units.setdefault(f"{container}/*" if shares else folder, []).extend(members)
+    return list(units.values())
+
+
 def tidy_commands(names: list[str], build: Path, analyzer: bool) -> Iterator[list[str]]:
-    """The largest component first, so that the processors finish together."""
+    """The largest unit first, so that the processors finish together."""
     flags = ["-xc++", "-w", f"-I{Path.cwd()}", "-isystem", str(corrected_rapidjson(build)), *compiler_flags(build),
              "-Xclang", "-analyzer-config", "-Xclang", "mode=shallow"]
     checks = "--checks=-clang-diagnostic-*" + ("" if analyzer else ",-clang-analyzer-*")
-    units: dict[str, list[str]] = {}
-    for name in names:
-        units.setdefault(component(name), []).append(name)
-    for members in sorted(units.values(), key=lambda unit: -sum(map(os.path.getsize, unit))):
+    for members in sorted(translation_units(names), key=size_of, reverse=True):
         yield tidy_command(members, build, flags, checks)
 
 
@@ -168,7 +185,8 @@ def passes(command: list[str]) -> bool:
         if stamp and stamp.exists():
             return True
         if stamp:
-            print(f"clang-tidy reads {component(unit_files(command)[0])}\n", end="", flush=True)  # one write, because threads share it
+            components = " ".join(dict.fromkeys(map(component, unit_files(command))))
+            print(f"clang-tidy reads {components}\n", end="", flush=True)  # one write, because threads share it
         result = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
     except FileNotFoundError as error:
         print(f"{error.filename} is not installed; run tools/test.sh --suite lint")

@@ -69,10 +69,19 @@ def check(source, real_build, root, build):
 
     for edited in (["one", "two"], ["two"], []) if "clang-tidy" in installed else ():
         for name in edited:
-            (root / f"actors/{name}").mkdir(parents=True, exist_ok=True)
-            (root / f"actors/{name}/{name}.cpp").write_text(f"int {name} = {len(edited)};\n")
+            (root / f"tools/{name}").mkdir(parents=True, exist_ok=True)
+            (root / f"tools/{name}/{name}.cpp").write_text(f"int {name} = {len(edited)};\n")
         (build / "compile_commands.json").write_text(json.dumps([{"command": f"c++ -std=c++23 -Itarget{len(edited)} -c main.cpp"}]))
-        assert sorted(re.findall(r"clang-tidy reads actors/(\w+)", expect_findings(set()))) == edited
+        assert sorted(re.findall(r"clang-tidy reads tools/(\w+)", expect_findings(set()))) == edited
+
+    if "clang-tidy" in installed:  # small components share a unit, in which a fault of each one is found
+        for name in ("one", "two"):
+            (root / f"actors/{name}").mkdir(parents=True)
+            (root / f"actors/{name}/half.cpp").write_text(FAULTS["clang-tidy"][1].replace("half", f"half_{name}"))
+        output = expect_findings({"clang-tidy"})
+        assert "clang-tidy reads actors/one actors/two" in output, output
+        assert re.findall(r"actors/(\w+)/half.cpp:\d+:\d+: error", output) == ["one", "two"], output
+        shutil.rmtree(root / "actors")
 
     (root / "null.cpp").write_text("int first(bool given) {\n  int value = 1;\n  int* found = given ? &value : nullptr;\n"
                                    "  return *found;\n}\n")
