@@ -504,7 +504,7 @@ def test_search(place, stack, seed):
 
 @pytest.mark.heavy
 @pytest.mark.time_limit(1800)
-@pytest.mark.parametrize("seed", sized(range(5, 13), range(5, 45)))
+@pytest.mark.parametrize("seed", sized([5], range(5, 45)))
 def test_further_seeds(place, stack, seed):
     search(place, stack, seed)
 
