@@ -66,6 +66,11 @@ void service_context::report(std::string msg::service_status::*field, const std:
     log(message.substr(0, 16 * longest));
 }
 
+void service_context::write_status() {
+  const std::lock_guard lock(status_file_mutex);
+  cluster::write_service_status(paths, status.get(), std::chrono::steady_clock::now());
+}
+
 void make_directory(const std::filesystem::path& path, uid_t owner, gid_t group, mode_t mode) {
   std::filesystem::create_directories(path);
   require_written(::chown(path.c_str(), owner, group) == 0 && ::chmod(path.c_str(), mode) == 0, path);

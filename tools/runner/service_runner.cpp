@@ -21,7 +21,7 @@ std::jthread start_heartbeat(service_context& service) {
         if (const auto status = service.status.get(); status != written || now >= due) {
           written = status;
           due = now + std::chrono::milliseconds(500);
-          cluster::write_service_status(service.paths, status, now);
+          service.write_status();
         }
         return std::chrono::milliseconds(100);
       });

@@ -126,6 +126,15 @@ private:
     return false;
   }
 
+  /// A stopping service writes its status before it reads ours, and we do the same, so at least one sees the other.
+  bool announce_start() {
+    if (definition_.after.empty())
+      return true;
+    publish("starting");
+    service_.write_status();
+    return missing_predecessor(service_.paths, definition_).empty();
+  }
+
   /// Each run has its own acquisition of the lock, so the age of the lock is the uptime of the program.
   void stay_passive() {
     config_.idle();
@@ -154,6 +163,8 @@ private:
     });
     if (definition_.dnsmasq)
       leases.emplace(service_);
+    if (!announce_start())
+      return;
     ended.reaped = false;
     if (locked)
       command = lock_.fenced(std::move(command));
@@ -245,6 +256,7 @@ private:
   fence_exit stop(fenced_process& process, run_end why) {
     publish("stopping");
     if (why == run_end::role_lost || why == run_end::terminated) {
+      service_.write_status();
       stop_order order(service_.paths, service_.name, why == run_end::role_lost && !terminating());
       for (std::string later, told; !(later = order.waits_for()).empty() && !process.wait(supervisor_tick);) {
         if (std::exchange(told, later) != later)

@@ -81,8 +81,10 @@ def test_order(site):
         ready = server.system / "ready"
         server.define("db", where="active", ttl="20s", start_timeout="1h", stop_timeout="1m", check=["/usr/bin/test", "-e", ready],
                       run=["/bin/sh", "-c", f"trap 'echo db-{server.k}-stops >>{events}; exit' TERM; sleep 1000 & wait"])
+        status = server.system / "run/holdfast-run/app/status.json"  # a stopping `db` does not wait for an `app` that is "waiting"
         server.define("app", where="active", ttl="20s", after=["db"], stop_timeout="1m",
                       run=["/bin/sh", "-c", f"trap 'sleep 1.5; echo app-{server.k}-stopped >>{events}; exit' TERM; "
+                                            f"grep -Eq 'State.:.(starting|running)' {status} || echo unannounced >>{events}; "
                                             f"echo app-{server.k}-starts >>{events}; sleep 1000 & wait"])
         server.define("eager", where="active", ttl="20s", start_timeout="1h", config="eager/", user="nobody",
                       run=["/bin/sh", "-c", f"test -e {ready} || exit 1; {APP}"])
@@ -90,7 +92,8 @@ def test_order(site):
     first.wait_listed(9)
     wait_running(first, "eager", "old")
     expect_exit(first.push("eager/", {"v": "new"}), 0)
-    wait_for(lambda: lines_of(events) == ["app-1-starts"], 10, "the first start")
+    wait_for(lambda: "app-1-starts" in lines_of(events), 10, "the first start")
+    expect(lines_of(events) == ["app-1-starts"], lines_of(events))
     transfer(first, second.name)
     wait_for(lambda: second.service("eager")["Restarts"] >= 5, 20, "five exits")
     second.wait_service("app", State="waiting", Error="waiting for the service db")
