@@ -154,16 +154,19 @@ void console_session::set_away(relay& one, bool away, const std::string& why) {
                    .take());
 }
 
-void console_session::send_on(const std::string& command, const console_command* addressed) {
+void console_session::send_on(const std::string& text, const console_command& command) {
+  // These also end what earlier commands began on other members.
+  const bool concerns_all =
+      command.what == console_command::verb::watch || command.what == console_command::verb::stop;
   for (const auto& [id, one] : relays_) {
     one->refusal.clear();
-    if (addressed != nullptr && !addressed->means(id, one->member.name))
+    if (!concerns_all && !command.means(id, one->member.name))
       continue;
     if (one->socket) {
       ++one->owed;
-      one->socket->send(command);
+      one->socket->send(text);
     } else if (one->away_since_ms == 0) {
-      one->waiting.push_back(command);
+      one->waiting.push_back(text);
     }
   }
 }

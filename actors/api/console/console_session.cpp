@@ -123,7 +123,7 @@ awaitable<void> console_session::obey(std::string text) {
         (command->what == console_command::verb::stop && command->of == 0))
       watch_text_ = command->what == console_command::verb::watch ? text : std::string();
     waiting_.clear();
-    send_on(text, command->what == console_command::verb::inspect ? &*command : nullptr);
+    send_on(text, *command);
     why = co_await carry_out(*command);
     auto elsewhere = co_await wait_for_relays();
     if (command->what == console_command::verb::why) // it names the members that did not report

@@ -65,8 +65,8 @@ private:
   boost::asio::awaitable<std::string> dial(relay_ptr one);
   boost::asio::awaitable<std::string> pass_lines(relay_ptr one);
   void set_away(relay& one, bool away, const std::string& why);
-  /// With `addressed`, only to the members that it means, because an earlier release would refuse it.
-  void send_on(const std::string& command, const console_command* addressed);
+  /// Only to the members that `command` concerns, so that no other member can delay or refuse it.
+  void send_on(const std::string& text, const console_command& command);
   boost::asio::awaitable<std::string> wait_for_relays();
 
   // console_trace.cpp

@@ -22,6 +22,7 @@ from console_tools import PATH, Stream, fail_for_good, journal_of
 from harness import PASSWORD, USER, wait_for
 from roles import slow_call
 from secret_search import holds
+from steady import freeze
 from timing import DEADLINE, figure, sized
 from websocket_client import WebSocket
 
@@ -238,6 +239,23 @@ def test_a_new_watch_misses_no_end(cluster):
         repeated = changing.do(Do="watch", Kinds=["finding"])
         expect(any(line.get("Rule") == "default-password" for line in repeated), "the findings that stand were not repeated")
         changing.no_finding(*finding)
+
+
+@pytest.mark.parametrize("command", [{"Do": "trace", "Slow": True}, {"Do": "history"}, {"Do": "trace", "Actor": "vip", "ForMs": 1}],
+                         ids=["slowest", "history", "actor"])
+def test_waits_only_for_the_addressed_members(cluster, command):
+    active, passive, other = roles(cluster)
+
+    def is_answered_before_the_member_is_away():
+        with Stream(passive) as stream:
+            stream.do(Do="trace", Slow=True)  # connects to all members
+            freeze(other)
+            try:
+                stream.do(**command, Members=[own_id(active)])
+            finally:
+                os.kill(other.process.pid, signal.SIGCONT)
+            return not stream.of_kind("away")
+    wait_for(is_answered_before_the_member_is_away, 5, "an answer that did not wait for the stopped member")
 
 
 def resident(node):
