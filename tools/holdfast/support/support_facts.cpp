@@ -55,6 +55,11 @@ private:
   std::string missing_;
 };
 
+void require_time_left(std::chrono::steady_clock::time_point deadline) {
+  if (std::chrono::steady_clock::now() >= deadline)
+    throw failure{"timed out"};
+}
+
 /// Appends the responses of a member's console stream to `commands`, each of which ends with a line of the kind `last`.
 /// They share one stream, because each stream makes the member connect to all others. `out` keeps its lines after a failure.
 void ask_console(session& member, std::span<const std::string> commands, const std::string& last,
@@ -76,8 +81,8 @@ void ask_console(session& member, std::span<const std::string> commands, const s
       commands = commands.subspan(1);
     if (commands.empty() || out.size() >= most_support_bytes)
       return std::nullopt;
-    if (ended && std::chrono::steady_clock::now() >= deadline)
-      throw failure{"timed out"};
+    if (ended)
+      require_time_left(deadline);
     return ended ? commands.front() : std::string();
   });
 }
@@ -186,7 +191,8 @@ support_parts facts_of_member(session& member, const std::string& id,
   support_collector out;
   const auto add = [&](const std::string& name, const std::function<std::string()>& make) {
     return out.add(name, [&] {
-      return std::chrono::steady_clock::now() < deadline ? make() : throw failure{"timed out"};
+      require_time_left(deadline);
+      return make();
     });
   };
   for (const auto& route : routes) {
@@ -198,8 +204,7 @@ support_parts facts_of_member(session& member, const std::string& id,
       return {};
   }
   out.attempt("crashes", [&] {
-    if (std::chrono::steady_clock::now() >= deadline)
-      throw failure{"timed out"};
+    require_time_left(deadline);
     add_member_crashes(out, member);
   });
   const auto only = R"("Id":1,"Members":[)" + msg::json_string(id) + "]}";
@@ -216,8 +221,7 @@ support_parts facts_of_member(session& member, const std::string& id,
   // This takes longest, so it comes last, and a part of it is kept.
   std::string messages;
   const bool complete = out.attempt("last-messages.jsonl", [&] {
-    if (std::chrono::steady_clock::now() >= deadline)
-      throw failure{"timed out"};
+    require_time_left(deadline);
     std::vector<std::string> traces;
     const document actors = member.get("system/actors");
     for (const auto& actor : actors.GetArray()) {
