@@ -68,7 +68,13 @@ void service_context::report(std::string msg::service_status::*field, const std:
 
 void service_context::write_status() {
   const std::lock_guard lock(status_file_mutex);
-  cluster::write_service_status(paths, status.get(), std::chrono::steady_clock::now());
+  const auto current = status.get();
+  const auto now = std::chrono::steady_clock::now();
+  if (current == written_status && now < status_due)
+    return;
+  cluster::write_service_status(paths, current, now);
+  written_status = current;
+  status_due = now + std::chrono::milliseconds(500);
 }
 
 void make_directory(const std::filesystem::path& path, uid_t owner, gid_t group, mode_t mode) {

@@ -16,7 +16,9 @@ struct service_context : loaded_service {
   synchronized_value<msg::service_status> status;
   /// What lease_sync put into `status` last, so that it withdraws no other error, also in a later run.
   std::string reported_lease_error{};
-  std::mutex status_file_mutex{}; ///< so that an older status never replaces a newer one in the file
+  std::mutex status_file_mutex{}; ///< guards the file and the next two members
+  msg::service_status written_status{};
+  std::chrono::steady_clock::time_point status_due{}; ///< when an unchanged status is written again
 
   /// The only directory of the runner that the program can write.
   [[nodiscard]] std::filesystem::path work_directory() const { return paths.runtime(name) / "work"; }
@@ -32,7 +34,7 @@ struct service_context : loaded_service {
   void log(const std::string& line) const;
   /// Sets a text of the status, and logs it if it is new.
   void report(std::string msg::service_status::*field, const std::string& message);
-  /// Shows `status` to the daemon and the other runners now, instead of at the next heartbeat. Thread-safe.
+  /// Shows `status` to the daemon and the other runners, if it has changed or is due. Thread-safe.
   void write_status();
 };
 

@@ -15,16 +15,10 @@ namespace holdfast::cli {
 namespace {
 
 std::jthread start_heartbeat(service_context& service) {
-  return periodic_thread(
-      [&service, written = msg::service_status(), due = std::chrono::steady_clock::time_point()]() mutable {
-        const auto now = std::chrono::steady_clock::now();
-        if (const auto status = service.status.get(); status != written || now >= due) {
-          written = status;
-          due = now + std::chrono::milliseconds(500);
-          service.write_status();
-        }
-        return std::chrono::milliseconds(100);
-      });
+  return periodic_thread([&service] {
+    service.write_status();
+    return std::chrono::milliseconds(100);
+  });
 }
 
 void supervise_service(service_context& service) {
