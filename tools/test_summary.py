@@ -25,6 +25,10 @@ def told(test):
     return f"{test.get('stderr') or ''}\n{test.get('stdout') or ''}"
 
 
+def short_name(test):
+    return test["name"].rpartition(" / ")[2].replace("_ ", ": ")
+
+
 def reason(test):
     """Why a test was skipped: what it says so itself, or the last it said."""
     lines = LEFT_OUT.findall(told(test)) or told(test).split("\n")
@@ -64,7 +68,7 @@ def table(phases, tests):
         print(f"{int(seconds):7}  {name}")
     print(f"    CPU  elapsed  the costliest tests; all used {sum(map(cpu_seconds, tests)):.0f} CPU seconds")
     for test in sorted(tests, key=lambda one: (-cpu_seconds(one), -one.get("duration", 0)))[:COSTLIEST]:
-        print(f"{cpu_seconds(test):7.0f}  {test.get('duration', 0):7.0f}  {test['name'].rpartition(' / ')[2].replace('_ ', ': ')}")
+        print(f"{cpu_seconds(test):7.0f}  {test.get('duration', 0):7.0f}  {short_name(test)}")
 
 
 def main():
@@ -84,7 +88,10 @@ def main():
             failures.append(failure(test))
     if options.phase:
         table(options.phase, tests)
-    print("\n".join([*skipped, *failures, f"{passed} passed, {len(failures)} failed, {len(skipped)} skipped"]))
+    # The details of a few failures fill the end of a log that a CI service keeps.
+    names = [short_name(test) for test in tests if test["result"] not in PASSED | SKIPPED]
+    recap = [f"all that failed: {'; '.join(names)}"] if len(names) > 1 else []
+    print("\n".join([*skipped, *failures, *recap, f"{passed} passed, {len(failures)} failed, {len(skipped)} skipped"]))
     return 1 if failures or not tests else 0
 
 

@@ -43,6 +43,8 @@ def main():
     assert lines[0] == "failed: p:s / broken (FAIL)" and lines[-1] == "0 passed, 1 failed, 0 skipped", lines
     assert "    a step" in lines and lines[-2].startswith("    AssertionError: x"), "the end of a run does not say why a test failed"
     assert len("".join(lines)) < 1000, "one failure crowds out the others"
+    _, lines = summary(root, [*TESTS, *({"name": f"p:s / t{number}", "result": "FAIL", "stderr": said} for number in range(3))])
+    assert lines[-2] == "all that failed: t0; t1; t2", lines
     assert summary(root, [])[0] == 1, "no test ran, and nobody is told"
     print("the summary counts what was left out")
 
