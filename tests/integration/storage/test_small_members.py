@@ -76,7 +76,9 @@ def overfill(cluster, count=125):
 
     def has_stopped():
         client.put(b"hot", os.urandom(500_000))
-        return any(row["StalledMs"] > 0 for row in health(cluster.nodes[0])["Progress"])
+        # A member that is only slow also stalls for a moment.
+        is_full = any(fault["Reason"] == "the disk is full" for fault in health(cluster.nodes[2])["Faults"])
+        return is_full and any(row["StalledMs"] > 0 for row in health(cluster.nodes[0])["Progress"])
     wait_for(has_stopped, 30, "the small member to stop")
     return client
 
