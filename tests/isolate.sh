@@ -32,6 +32,12 @@ if [ "${HOLDFAST_TEST_NETWORK:-}" != host ]; then
   set -- "$(dirname "$0")/own_network.sh" "$@"
 fi
 
+# Meson starts each test in its own session. With autogroups, the kernel weighs sessions instead of processes; see sched(7).
+if [ -n "${HOLDFAST_TEST_NICE:-}" ] && [ "$(id -u)" -eq 0 ]; then
+  { echo "$HOLDFAST_TEST_NICE" >/proc/self/autogroup; } 2>/dev/null || true
+  set -- nice -n "$HOLDFAST_TEST_NICE" "$@"
+fi
+
 status=0
 HOME=$folder/home TMPDIR=$folder "$@" || status=$?
 if [ "$status" -eq 0 ]; then # in a pipeline, `times` would report a subshell

@@ -74,7 +74,21 @@ selection=(${suite:+--suite "$suite"})
 [ "$suite" = soak ] || selection+=("${left_out[@]/#/--no-suite=}")
 logs=("$build/meson-logs/testlog.json")
 rm -f "${logs[@]}" # Meson writes no log when no test matches, and the previous one must not be counted
-meson test -C "$build" --no-rebuild --print-errorlogs "${selection[@]}" || status=1
+run=(meson test -C "$build" --no-rebuild --print-errorlogs)
+if [ "$tier" = all ] && [ -z "$suite" ] && [ "$MESON_TESTTHREADS" -gt 1 ]; then
+  # The clusters of the suite `realtime` must keep up with their clients, also on a slow host. These tests run one at a time beside
+  # the others, with three times their CPU weight.
+  logs+=("$build/meson-logs/realtime.json")
+  rm -f "${logs[1]}"
+  MESON_TESTTHREADS=1 HOLDFAST_TEST_NICE=-5 "${run[@]}" --suite realtime --logbase realtime &
+  realtime=$!
+  trap 'kill "$realtime"' EXIT # a background job ignores Ctrl-C
+  MESON_TESTTHREADS=$((MESON_TESTTHREADS - 1)) "${run[@]}" "${selection[@]}" --no-suite realtime || status=1
+  wait "$realtime" || status=1
+  trap - EXIT
+else
+  "${run[@]}" "${selection[@]}" || status=1
+fi
 phase_done tests
 
 if [ "$sanitize" = yes ]; then

@@ -17,7 +17,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 FOLDER = Path(__file__).resolve().parents[1] / "tests/integration"
-SUITE_MARKERS = ("browser", "chaos", "heavy")
+SUITE_MARKERS = ("browser", "chaos", "heavy", "realtime")
 TIMEOUT = 150
 SKIP = 77
 

@@ -16,7 +16,7 @@ from link_faults import blocked, cut, dropping, lossy, run_on, wait_diagnosis, w
 from steady import freeze
 from timing import DEADLINE, SOAK, figure
 
-pytestmark = [pytest.mark.heavy, pytest.mark.root, pytest.mark.time_limit(900)]
+pytestmark = [pytest.mark.heavy, pytest.mark.realtime, pytest.mark.root, pytest.mark.time_limit(900)]
 
 
 @pytest.fixture
