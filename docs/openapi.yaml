@@ -1353,6 +1353,15 @@ paths:
       responses:
         "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Permission"}}}}
         default: {$ref: "#/components/responses/Error"}
+  /health/no-diverged-writes:
+    get:
+      operationId: probeDivergedWrites
+      tags: [node]
+      summary: "503 if this node of a pair holds diverged writes, or if that is not known. The active node asks it for ok-to-destroy."
+      security: []
+      responses:
+        "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Permission"}}}}
+        default: {$ref: "#/components/responses/Error"}
   /metrics:
     get:
       operationId: getMetrics

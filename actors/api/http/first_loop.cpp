@@ -4,6 +4,8 @@
 #include "objects/proposed/proposed_writes.hpp"
 #include "objects/query/value_index.hpp"
 
+#include <algorithm>
+
 namespace holdfast::api {
 
 services::services(store_client& loop_store, const msg::apply_gate& pair_gate,
@@ -35,6 +37,9 @@ error_body naming_active(const serving::node_state& node, const net::http_head& 
     url.pop_back();
   refusal.messages.push_back("The active node is " + place->active_id +
                              (place->active_id.empty() ? "at " : " at ") + url);
+  if (std::ranges::none_of(place->others,
+                           [](const msg::pair_node& one) { return one.reachable && one.active; }))
+    refusal.messages.emplace_back("This node does not reach an active node now: see holdfast status");
   refusal.location = url + head.target;
   return refusal;
 }

@@ -22,28 +22,27 @@ const char* probe_path(bool destroy) {
   return destroy ? "/health/ok-to-destroy" : "/health/ok-to-stop";
 }
 
-/// Only the active node knows its own files and its setting for writes without a standby.
-awaitable<reason_list> ask_active_node(boost::asio::any_io_executor loop, msg::member_row active,
-                                       msg::check_stop call) {
+constexpr const char* diverged_probe = "/health/no-diverged-writes";
+
+/// Asks a probe of another node of the pair. `refusal` is the reason if it responds with anything but 200.
+awaitable<reason_list> ask_node(boost::asio::any_io_executor loop, msg::member_row node, std::string target,
+                                std::string refusal) {
+  const auto who = (node.passive ? "The standby " : "The active node ") + node.name;
   std::string why;
-  const auto url = net::parse_url(active.api_url, 0, why);
-  if (!url || active.api_fingerprint.empty())
-    co_return reason_list(1, "This standby does not know the active node: see holdfast status");
+  const auto url = net::parse_url(node.api_url, 0, why);
+  if (!url || node.api_fingerprint.empty())
+    co_return reason_list(1, who + " cannot be asked from here: see holdfast status");
   net::http_client_options pinned;
   pinned.verify = net::verify_mode::fingerprint;
-  pinned.fingerprint = active.api_fingerprint;
+  pinned.fingerprint = node.api_fingerprint;
   net::http_client client(loop, std::move(pinned));
   net::client_request request;
-  request.target = std::string(probe_path(call.destroy)) + "?node=" + call.member;
+  request.target = std::move(target);
   request.headers.emplace_back("connection", "close");
   const auto response = co_await client.send(*url, request, std::chrono::seconds(3), 4096);
   if (response.failure)
-    co_return reason_list(1, "The active node " + active.name +
-                                 " does not respond: " + response.failure.message);
-  if (response.status == http_status::ok)
-    co_return reason_list();
-  co_return reason_list(1, "The active node " + active.name + " does not confirm it: give --endpoint " +
-                               util::shell_word(active.api_url) + " to see why");
+    co_return reason_list(1, who + " does not respond: " + response.failure.message);
+  co_return response.status == http_status::ok ? reason_list() : reason_list(1, who + refusal);
 }
 
 awaitable<reason_list> judge_in_pair(request_context& ctx, system_services& with,
@@ -57,7 +56,16 @@ awaitable<reason_list> judge_in_pair(request_context& ctx, system_services& with
     const active_node_facts own{self, with.node.facts().id, with.shared.node.status(status).accepts_writes(),
                                 files && files->own.missing == 0 && files->root_trouble.empty(),
                                 with.node.facts().strict_sync};
-    co_return reasons_in_pair(own, pair->streams, call.member, call.destroy);
+    auto reasons = reasons_in_pair(own, pair->streams, call.member, call.destroy);
+    if (!reasons.empty() || !call.destroy)
+      co_return reasons;
+    // Only the standby knows of its diverged writes.
+    const auto standby = std::ranges::find(status.rows, call.member, &msg::member_row::consensus_id);
+    if (standby == status.rows.end())
+      co_return reason_list(1, "The active node does not know it: see holdfast status");
+    co_return co_await ask_node(
+        ctx.exchange->executor(), *standby, diverged_probe,
+        " may hold writes that the pair has discarded: run holdfast ha diverged on its host");
   }
   if (call.destroy && call.member == self && pair->diverged_files > 0)
     co_return reason_list(1, "It holds writes that the pair has discarded: see holdfast ha diverged");
@@ -66,7 +74,10 @@ awaitable<reason_list> judge_in_pair(request_context& ctx, system_services& with
     co_return reason_list(1, "The pair has no active node that this standby knows: see holdfast status");
   if (active->consensus_id == call.member)
     co_return reasons_in_pair({.id = call.member}, {}, call.member, call.destroy);
-  co_return co_await ask_active_node(ctx.exchange->executor(), *active, std::move(call));
+  // Only the active node knows its own files and its setting for writes without a standby.
+  auto target = std::string(probe_path(call.destroy)) + "?node=" + call.member;
+  auto refusal = " does not confirm it: give --endpoint " + util::shell_word(active->api_url) + " to see why";
+  co_return co_await ask_node(ctx.exchange->executor(), *active, std::move(target), std::move(refusal));
 }
 
 awaitable<reason_list> judge_stop(request_context& ctx, system_services& with, msg::check_stop call) {
@@ -149,6 +160,16 @@ awaitable<bool> await_probe(request_context& ctx, system_services& with, shared_
   co_return probe.ok;
 }
 
+net::http_response probe_response(bool ok) {
+  return json_response(ok ? R"({"ok":true})" : R"({"ok":false})",
+                       ok ? http_status::ok : http_status::service_unavailable);
+}
+
+awaitable<net::http_response> get_no_diverged_writes(system_services& with) {
+  const auto pair = co_await pair_status(with);
+  co_return probe_response(pair && pair->diverged_files == 0);
+}
+
 /// An unknown member gets the same response as a refusal.
 awaitable<net::http_response> get_probe(request_context& ctx, system_services& with,
                                         std::shared_ptr<probe_table> probes, bool destroy) {
@@ -158,13 +179,14 @@ awaitable<net::http_response> get_probe(request_context& ctx, system_services& w
     auto& probe = (*probes)[std::pair(call.member, destroy)];
     ok = co_await await_probe(ctx, with, probe, std::move(call));
   }
-  co_return json_response(ok ? R"({"ok":true})" : R"({"ok":false})",
-                          ok ? http_status::ok : http_status::service_unavailable);
+  co_return probe_response(ok);
 }
 
 } // namespace
 
 void add_stop_routes(router& into, system_services& with) {
+  into.add(net::http_method::get, diverged_probe, admit::anybody(),
+           [&with](request_context&) { return get_no_diverged_writes(with); });
   const auto probes = std::make_shared<probe_table>();
   for (const bool destroy : {false, true}) {
     into.add(

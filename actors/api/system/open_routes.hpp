@@ -20,6 +20,7 @@ inline constexpr route_name open_routes[] = {
     {net::http_method::get, "/health/active"},
     {net::http_method::get, "/health/ok-to-stop"},
     {net::http_method::get, "/health/ok-to-destroy"},
+    {net::http_method::get, "/health/no-diverged-writes"},
     // Clients that have yet to decide whether to send credentials. Certificates are public.
     {net::http_method::get, "system/cert/public"},
     // Members and those who become one: proven by the cluster's token, a ticket or a member's key.

@@ -1,6 +1,7 @@
 """`ha ok-to-stop`, `ha ok-to-destroy`, `ha ready` and their probes, and the commands that share their rules."""
 import json
 import os
+import shutil
 import subprocess
 
 import pair_tools
@@ -167,3 +168,27 @@ def test_a_pair(place, cli, strict):
     assert probe(standby, "ok-to-stop")
     active.kill()
     assert not probe(standby, "ok-to-stop") and not probe(standby, "ok-to-destroy")
+
+
+def test_a_standby_with_diverged_writes(place, cli):
+    """The active node does not know of them, and is the one that the virtual IP leads to."""
+    old, new = pair_tools.pair(place)
+    new.kill()
+    expect(pair_tools.written(old, "only-here"), "the active node does not go on alone")
+    old.kill()
+    new.start(wait=False)
+    pair_tools.wait_role(new, "passive")
+    pair_tools.become(new, "active", force=True)
+    old.start(wait=False)
+    pair_tools.wait_whole(new, old)
+    permitted(cli, new, "ok-to-stop", own_id(old))
+    for node in (new, old):
+        assert "ha diverged" in refusal(cli, node, "ok-to-destroy", own_id(old))
+        assert not probe(node, "ok-to-destroy", about=old)
+    shutil.rmtree(old.root / "diverged")
+    for node in (new, old):
+        permitted(cli, node, "ok-to-destroy", own_id(old))
+
+    new.kill()
+    wait_for(lambda: b"does not reach an active node" in old.client().request("POST", "/api/v3/profiles", {"Name": "x"})[2], 30,
+             "the refusal to say that the active node is gone")
