@@ -6,13 +6,15 @@ import contextlib
 import itertools
 import json
 import shutil
+import signal
 
 import pytest
 
 from cluster_harness import STEADY, Cluster
-from cluster_tools import Cli, expect, own_id, quietly
+from cluster_tools import Cli, expect, own_id, peer_ids, quietly
 from console_tools import OF_THE_HOST
 from harness import wait_for
+from steady import freeze
 from timing import DEADLINE
 
 pytestmark = pytest.mark.heavy
@@ -136,6 +138,25 @@ def test_cluster_down_everywhere(cluster, cli):
         found = doctor(cli, others[0])
         expect({rule for rule, _ in found} == {"actor-suspended", "shared-fault"}, found)
         expect(active.client().call("GET", "system/vip")["ConsensusID"] == own_id(active), "system/vip")
+
+
+@pytest.mark.parametrize("position", range(3))
+def test_doctor_while_a_member_freezes(cluster, cli, position):
+    """doctor visits the members in turn, so some report before they have missed the frozen one."""
+    wait_well(cluster)
+    frozen = next(node for node in cluster.nodes if own_id(node) == peer_ids(cluster.active())[position])
+    frozen_id = own_id(frozen)
+    if cluster.active() is frozen:
+        frozen.client().call("POST", f"system/consensus/transfer/{own_id(passives(cluster)[0])}")
+        wait_for(lambda: cluster.active() is not frozen, 30, "the role to move")
+    asked = cluster.active()
+    freeze(frozen)
+    try:
+        found = doctor(cli, asked)
+    finally:
+        frozen.process.send_signal(signal.SIGCONT)
+    expect("one more failure stops all writes" in found["member-away", frozen_id], found)
+    expect("link-down" not in {rule for rule, _ in found}, found)
 
 
 def test_a_wiped_host_is_not_the_member(place, cli):

@@ -73,6 +73,12 @@ std::vector<examined_member> visit_all(context& c) {
       if (findings::reports_expired_token(member.error) && c.server().log_in_at(member.address))
         member = visit(c, peer);
     }
+    // A report from before another member's timeout may still say that this member is heard.
+    const auto has_failed = [](const examined_member& one) { return !one.error.empty(); };
+    for (rapidjson::SizeType at = 0; at < peers.Size(); ++at) {
+      if (!has_failed(members[at]) && std::any_of(members.begin() + at, members.end(), has_failed))
+        members[at] = visit(c, peers[at]);
+    }
   } catch (const failure&) {
     const auto pair = waiting_standby(c);
     if (pair.IsNull())
