@@ -151,6 +151,7 @@ struct files_setup {
   std::vector<file_member> members; ///< this node's own row included
   std::shared_ptr<const net::peer_credentials> credentials;
   bool operator==(const files_setup&) const = default;
+  [[nodiscard]] bool has_no_peers() const { return alone || (members.size() == 1 && members.front().raft_id == self); }
 };
 using files_setup_ptr = std::shared_ptr<const files_setup>;
 

@@ -89,7 +89,7 @@ awaitable<void> transfer::look() {
   }
   draw_soon();
   // While all is drawn, content is still taken back from the tree.
-  if (facts_.setup->alone && facts_.caught_up && !drawing_)
+  if (facts_.setup->has_no_peers() && facts_.caught_up && !drawing_)
     find_lost();
   care_soon();
   parts_->links.tell();
@@ -113,7 +113,7 @@ void transfer::take_disk() {
   opened_.set(true);
 }
 
-/// On a node without a cluster.
+/// On a node without a cluster, or on its only member.
 void transfer::find_lost() {
   const auto may_exist = [this](const msg::blob_id& id) {
     return facts_.unreadable.contains(id) || parts_->pull.source_may_have(id);

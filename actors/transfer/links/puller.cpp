@@ -120,8 +120,9 @@ void puller::ask_for_holders(instant now) {
 }
 
 void puller::count_lost() {
-  auto& lost = facts_.status.lost;
-  lost.clear();
+  const bool lists = !facts_.setup->has_no_peers(); // the only member need not wait for answers: see transfer::find_lost
+  if (lists)
+    facts_.status.lost.clear();
   const auto can_respond = [](const msg::member_files& one) { return one.heard && !one.state.root_failed; };
   if (!std::ranges::all_of(links_.others(), can_respond))
     all_heard_since_ = asked_;
@@ -134,7 +135,8 @@ void puller::count_lost() {
   for (const auto& [id, since] : without_holder_) {
     if ((asked_ - since < lost_after && !plan_.is_lost(id)) || facts_.unreadable.contains(id))
       continue;
-    add_shown_names(table_, id, lost);
+    if (lists)
+      add_shown_names(table_, id, facts_.status.lost);
     if (all_asked)
       table_.note_lost(id);
   }

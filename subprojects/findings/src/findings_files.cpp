@@ -80,7 +80,7 @@ private:
       add("file-missing", severity::warning, member,
           fmt::format("is missing {} files, and replication is stalled: {}", missing, trouble),
           "check its network and its disk; `holdfast files status` shows the progress");
-    else if (missing > 0)
+    else if (missing > files.lost.size()) // lost files cannot be copied
       add("file-missing", severity::note, member,
           fmt::format("is missing {} files ({}) and is copying them", missing, mib(files.missing_bytes)),
           "wait: holdfast files wait --all");

@@ -57,6 +57,12 @@ def test_cluster(place, holdfast):
     expect("isos/large.iso" in prompt and "files/a/x" not in prompt, f"the missing file is not listed: {prompt}")
     del member.extra[-2:]
     wait_active(member.start())
+
+    def report_with_missing_file():
+        report = member.client().call("GET", "system/consensus/files")
+        return report["MissingNames"] and report
+    report = wait_for(report_with_missing_file, LIMIT, "the missing file to be known")
+    expect(report["Lost"] == ["isos/large.iso"], f"the only member waits for a copy: {report}")
     for node in (active, other):
         shutil.rmtree(node.root)
         node.start()

@@ -279,6 +279,8 @@ TEST_CASE("PRE-07 doctor: members that lack files or room, and files that nobody
         "warning");
   CHECK(severity_of(cluster(files(R"("Missing":3,"Full":true,"FreeBytes":5242880)")), "5 MiB free") ==
         "error");
+  CHECK(severity_of(cluster(files(R"("Missing":1,"Lost":["files/a"])")), "is copying") == "none");
+  CHECK(severity_of(cluster(files(R"("Missing":2,"Lost":["files/a"])")), "is copying") == "note");
   const auto lost = files(R"("Lost":["files/a"])");
   const auto members = cluster(lost, lost);
   CHECK(severity_of(members, "content of files/a") == "error");
