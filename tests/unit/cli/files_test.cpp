@@ -325,6 +325,14 @@ TEST_CASE("files wait ends when content is lost, and names it") {
   CHECK(got.err.find("files/x") != std::string::npos);
 }
 
+TEST_CASE("files wait gives the members time to notice that a lost file was uploaded again") {
+  const std::string line = "GET /api/v3/system/consensus/files";
+  const std::string lost = R"({"Members":[{"Id":"a","Self":true,"Missing":1}],"Lost":["files/x"]})";
+  const std::string found = R"({"Members":[{"Id":"a","Self":true,"Missing":0}],"Lost":[]})";
+  const auto got = cli({"files", "wait"}, {{line, {200, {}, lost}}, {line, {200, {}, lost}}, {line, {200, {}, found}}});
+  CHECK(got.code == 0);
+}
+
 TEST_CASE("files adopt goes to the active member, files verify to all") {
   const std::string peers =
       R"([{"ConsensusID":"a","ApiUrl":"https://a"},{"ConsensusID":"b","ApiUrl":"https://b"}])";

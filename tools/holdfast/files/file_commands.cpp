@@ -320,6 +320,9 @@ void wait_for_files(context& c, bool all, const std::string& limit) {
   constexpr std::chrono::seconds between_looks{1};
   const auto end =
       limit.empty() ? clock::time_point::max() : clock::now() + std::chrono::milliseconds{duration_ms(limit)};
+  // A member needs a few seconds to learn that a lost file was uploaded again.
+  constexpr int looks_to_confirm_loss = 5;
+  int looks_with_loss = 0;
   std::uint64_t most = 0;
   std::optional<std::uint64_t> target;
   progress_bar bar{c.config.person.show, "files", std::nullopt};
@@ -334,7 +337,8 @@ void wait_for_files(context& c, bool all, const std::string& limit) {
       return;
     if (!unplaced.empty() && (limit.empty() || clock::now() > end))
       throw failure{unplaced};
-    if (!now.lost.empty())
+    looks_with_loss = now.lost.empty() ? 0 : looks_with_loss + 1;
+    if (looks_with_loss >= looks_to_confirm_loss || (looks_with_loss > 0 && clock::now() > end))
       throw failure{"the content of " + now.lost +
                     " is lost: no copy is left. Upload it again, or delete it"};
     most = std::max(most, now.bytes);
