@@ -138,3 +138,6 @@ def test_support(cli, cluster):
     (two.root / "journal/current.jsonl").symlink_to(one.root / "ha-state.json")
     texts = archive(cli, two, secrets, "--local", "--base-root", str(two.root))
     expect("journal.jsonl" not in texts, "a link in the base root led to somebody else's file")
+    for wrong in (two.root / "mistyped", two.root / "journal"):
+        summary = archive(cli, two, secrets, "--local", "--base-root", str(wrong))["SUMMARY.txt"]
+        expect(b"check --base-root" in summary and b"corrupt" not in summary, summary)

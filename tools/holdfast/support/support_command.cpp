@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <filesystem>
 #include <future>
 #include <ostream>
 #include <sstream>
@@ -51,12 +52,15 @@ support_parts support_of_cluster(context& c) {
 support_parts support_of_base_root(const command_runner& run, const std::string& base_root) {
   std::ostringstream told;
   const int code = run({"wal", "check", base_root + "/wal"}, told);
+  std::error_code error;
+  const bool has_no_log = !std::filesystem::exists(base_root + "/wal", error) && !error;
+  const std::string verdict = code == 0    ? "Its log is sound."
+                              : has_no_log ? "It has no directory wal/: check --base-root."
+                                           : "Its log is corrupt or cannot be read.";
   auto out = facts_of_base_root(base_root);
-  out.insert(out.begin(),
-             {"SUMMARY.txt", "holdfast " HOLDFAST_VERSION ": the base root " + base_root +
-                                 ", without its daemon\n" +
-                                 (code == 0 ? "Its log is sound." : "Its log is corrupt or cannot be read.") +
-                                 " See wal-check.txt, and the last lines of log.txt.\n"});
+  out.insert(out.begin(), {"SUMMARY.txt", "holdfast " HOLDFAST_VERSION ": the base root " + base_root +
+                                              ", without its daemon\n" + verdict +
+                                              " See wal-check.txt, and the last lines of log.txt.\n"});
   out.push_back({"wal-check.txt", told.str()});
   return out;
 }

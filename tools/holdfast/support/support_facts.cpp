@@ -261,10 +261,10 @@ std::string support_summary(const value& report) {
   std::size_t found = 0;
   for_each_in(report, "Findings", [&](const value& row) {
     const auto who = text(row, text(row, "Name").empty() ? "ConsensusID" : "Name");
+    const auto what = text(row, "What");
+    const auto subject = who.empty() ? "cluster: " : what.starts_with(who + " ") ? "" : who + " ";
     if (++found <= most_findings)
-      lines += printable(fmt::format("{}: {} {}; {}", text(row, "Severity"), who.empty() ? "cluster:" : who,
-                                     text(row, "What"), text(row, "Remedy"))) +
-               "\n";
+      lines += printable(fmt::format("{}: {}{}; {}", text(row, "Severity"), subject, what, text(row, "Remedy"))) + "\n";
   });
   if (found > most_findings)
     lines += fmt::format("and {} more in doctor.json\n", found - most_findings);
