@@ -162,8 +162,9 @@ awaitable<std::string> preflight::check_not_expected(std::string local) {
     listener->accept(caller, none);
     if (!none)
       co_return "The host " + caller.address().to_string() + " expects a member at " + local +
-          ". If this node has lost its data, run holdfast ha join TOKEN --replace NAME. To create a separate "
-          "cluster, add --force";
+          ". If this node was restored to replace that cluster, stop the daemon on that host. If this node "
+          "has lost its data, run holdfast ha join TOKEN --replace NAME. To create a separate cluster, add "
+          "--force";
   }
   co_return std::string();
 }
