@@ -1357,7 +1357,7 @@ paths:
     get:
       operationId: probeDivergedWrites
       tags: [node]
-      summary: "503 if this node of a pair holds diverged writes, or if that is not known. The active node asks it for ok-to-destroy."
+      summary: "503 if this node holds diverged writes of a pair, or if that is not known. The active node asks it for ok-to-destroy."
       security: []
       responses:
         "200": {description: Done., content: {application/json: {schema: {$ref: "#/components/schemas/Permission"}}}}

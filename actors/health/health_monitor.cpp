@@ -210,7 +210,9 @@ void health_monitor::judge(findings::hold_times holds) {
   whole.api = api_.health;
   whole.trends = record_.trends.current();
   auto pair = pair_ ? protocol::report_of(*pair_) : msg::pair_report{.paired = config_.source.is_paired()};
-  const auto members = findings::seen_from(std::move(whole), std::move(pair));
+  auto members = findings::seen_from(std::move(whole), std::move(pair));
+  if (members.front().standby.paired) // the health of a pair's node lists no members
+    members.front().observer = config_.source.ha_state->get()->observer;
   const auto now_ms = msg::wall_ms();
   auto holding = reported_findings(findings::examine(members, static_cast<std::uint64_t>(now_ms / 1000)), members);
   for (const auto& told : record_.book.note(std::move(holding), members, looked_, now_ms, holds))

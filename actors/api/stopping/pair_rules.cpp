@@ -13,8 +13,10 @@ std::vector<std::string> reasons_in_pair(const active_node_facts& active,
   bool in_sync = false;
   bool other_in_sync = false;
   for (const auto& row : streams) {
-    if (row.purpose == msg::stream_purpose::standby && row.state == msg::sync_state::in_sync)
-      (row.node == id ? in_sync : other_in_sync) = true;
+    if (row.purpose == msg::stream_purpose::backup || row.state != msg::sync_state::in_sync)
+      continue;
+    in_sync = in_sync || row.node == id;
+    other_in_sync = other_in_sync || (row.node != id && row.purpose == msg::stream_purpose::standby);
   }
   std::vector<std::string> out;
   if (active.strict && !other_in_sync)

@@ -27,7 +27,10 @@ constexpr const char* diverged_probe = "/health/no-diverged-writes";
 /// Asks a probe of another node of the pair. `refusal` is the reason if it responds with anything but 200.
 awaitable<reason_list> ask_node(boost::asio::any_io_executor loop, msg::member_row node, std::string target,
                                 std::string refusal) {
-  const auto who = (node.passive ? "The standby " : "The active node ") + node.name;
+  const auto who = (node.observer  ? "The observer "
+                    : node.passive ? "The standby "
+                                   : "The active node ") +
+                   node.name;
   std::string why;
   const auto url = net::parse_url(node.api_url, 0, why);
   if (!url || node.api_fingerprint.empty())
@@ -42,6 +45,9 @@ awaitable<reason_list> ask_node(boost::asio::any_io_executor loop, msg::member_r
   const auto response = co_await client.send(*url, request, std::chrono::seconds(3), 4096);
   if (response.failure)
     co_return reason_list(1, who + " does not respond: " + response.failure.message);
+  if (response.status == http_status::unauthorized ||
+      response.status == http_status::not_found) // it has no such probe
+    co_return reason_list(1, who + " runs a release before 0.6.0, which cannot tell: upgrade it first");
   co_return response.status == http_status::ok ? reason_list() : reason_list(1, who + refusal);
 }
 
@@ -166,7 +172,7 @@ net::http_response probe_response(bool ok) {
 }
 
 awaitable<net::http_response> get_no_diverged_writes(system_services& with) {
-  const auto pair = co_await pair_status(with);
+  const auto pair = co_await with.node.standby_status();
   co_return probe_response(pair && pair->diverged_files == 0);
 }
 

@@ -70,7 +70,8 @@ msg::epoch written_in(const msg::fence_record& history, std::uint64_t index) {
 std::string other_pair_text(const std::string& node) {
   return "node " + node +
          " has none of the epochs of this node's log: was it started on an empty disk? This node keeps its "
-         "data. To continue with that data, stop that node, run `holdfast system active --force` here, then "
+         "data. To continue with that data, unless this node is an observer, stop that node, run "
+         "`holdfast system active --force` here, then "
          "start that node on an empty base root with --ha-passive. To discard the data, stop this node and "
          "rename its base root";
 }

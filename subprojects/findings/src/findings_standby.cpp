@@ -49,7 +49,8 @@ private:
     if (here || !active.empty())
       remedy += ", reapply the writes you need (holdfast ha diverged FILE --apply" +
                 (here ? "" : " -E " + util::shell_word(active)) +
-                "), and only when nothing in it is needed, delete each: rm FILE";
+                "), and only when nothing in it is needed, delete each: rm FILE; after the last one, diverged/ and wal.diverged-* "
+                "in its base root only take up space";
     else
       remedy += "; once this node finds the active node, this remedy shows how to reapply them";
     add("log-diverged", severity::warning,
@@ -100,6 +101,8 @@ private:
   void look_at_follower() {
     const auto& role = pair_.role;
     const auto& active = pair_.active_url;
+    // An observer is never promoted.
+    const std::string promote = member_.observer ? "promote a standby" : "run on this node: holdfast system active";
     if (role == "waiting")
       add("standby-behind", severity::warning,
           "has no copy of the active node's data yet, and cannot be promoted",
@@ -112,12 +115,12 @@ private:
           "is not accepted by the node at " + active + ": it was removed, or their tokens differ",
           "if this node was removed, stop it, use ha reset and delete its RS_HA_* settings. Otherwise give both "
           "nodes the same RS_HA_TOKEN and restart them. Only if the other node has lost its data, stop that one "
-          "and run on this node: holdfast system active");
+          "and " + promote);
     else if (pair_.state == "Connecting" && !has_left_for_space())
       add("standby-no-active", severity::error,
           active.empty() ? "cannot find an active node" : "cannot reach the active node at " + active,
           "bring the active node back; if it runs and this node was removed, stop this node and use ha reset. "
-          "Only if it is permanently lost, run on this node: holdfast system active");
+          "Only if it is permanently lost, " + promote);
   }
 
   const examined_member& member_;
