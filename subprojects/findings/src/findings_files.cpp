@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <set>
 
 namespace holdfast::findings {
@@ -16,7 +17,8 @@ std::string mib(std::uint64_t bytes) {
 class file_examination {
 public:
   /// `alone`: there is no other member that could have a copy.
-  file_examination(std::vector<finding>& out, bool alone) : out_{out}, alone_{alone} {}
+  /// `isolated`: only one member is in reach.
+  file_examination(std::vector<finding>& out, bool alone, bool isolated) : out_{out}, alone_{alone}, isolated_{isolated} {}
 
   void look_at(const examined_member& member) {
     if (const auto& why = member.health.vote_waits; !why.empty())
@@ -80,6 +82,10 @@ private:
       add("file-missing", severity::warning, member,
           fmt::format("is missing {} files, and replication is stalled: {}", missing, trouble),
           "check its network and its disk; `holdfast files status` shows the progress");
+    else if (missing > 0 && isolated_)
+      add("file-missing", severity::note, member,
+          fmt::format("is missing {} files ({}), and reaches no member to copy them from", missing, mib(files.missing_bytes)),
+          "bring the other members back, then wait: holdfast files wait --all");
     else if (missing > files.lost.size()) // lost files cannot be copied
       add("file-missing", severity::note, member,
           fmt::format("is missing {} files ({}) and is copying them", missing, mib(files.missing_bytes)),
@@ -111,13 +117,14 @@ private:
 
   std::vector<finding>& out_;
   bool alone_;
+  bool isolated_;
   std::set<std::string> lost_; ///< names told already: all members know of them
 };
 
 } // namespace
 
 void examine_files(const std::vector<examined_member>& members, std::vector<finding>& out) {
-  file_examination with{out, members.size() == 1};
+  file_examination with{out, members.size() == 1, std::ranges::count_if(members, is_in_reach) == 1};
   for (const auto& member : members) {
     if (member.error.empty())
       with.look_at(member);

@@ -320,7 +320,9 @@ TEST_CASE("files status is a row a member, with the time that is left; wait ends
 
 TEST_CASE("files wait ends when content is lost, and names it") {
   const std::string told = R"({"Members":[{"Id":"a","Self":true,"Missing":1}],"Lost":["files/x"]})";
-  const auto got = cli({"files", "wait"}, {{"GET /api/v3/system/consensus/files", {200, {}, told}}});
+  const std::string line = "GET /api/v3/system/consensus/files";
+  const reply lost{200, {}, told};
+  const auto got = cli({"files", "wait"}, {{line, lost}, {line, lost}, {line, lost}, {line, lost}, {line, lost}});
   CHECK(got.code == 1);
   CHECK(got.err.find("files/x") != std::string::npos);
 }

@@ -281,6 +281,10 @@ TEST_CASE("PRE-07 doctor: members that lack files or room, and files that nobody
         "error");
   CHECK(severity_of(cluster(files(R"("Missing":1,"Lost":["files/a"])")), "is copying") == "none");
   CHECK(severity_of(cluster(files(R"("Missing":2,"Lost":["files/a"])")), "is copying") == "note");
+  auto survivor = cluster("", files(R"("Missing":1)"));
+  survivor[1].error = survivor[2].error = "refused";
+  CHECK(severity_of(survivor, "is copying") == "none");
+  CHECK(severity_of(survivor, "reaches no member") == "note");
   const auto lost = files(R"("Lost":["files/a"])");
   const auto members = cluster(lost, lost);
   CHECK(severity_of(members, "content of files/a") == "error");
