@@ -60,7 +60,9 @@ verdict ask_permission(context& c, bool destroy, std::string& member) {
 }
 
 /// Waiting also covers a server that does not respond yet, but not one that refuses the request.
-void await_verdict(context& c, const std::string& wait, const std::function<verdict()>& ask) {
+/// `may_be_new`: the server may have yet to join, and to get its certificate from the cluster.
+void await_verdict(context& c, const std::string& wait, const std::function<verdict()>& ask,
+                   bool may_be_new) {
   const auto deadline =
       std::chrono::steady_clock::now() + std::chrono::milliseconds(wait.empty() ? 0 : duration_ms(wait));
   const auto is_late = [deadline] { return std::chrono::steady_clock::now() >= deadline; };
@@ -72,7 +74,7 @@ void await_verdict(context& c, const std::string& wait, const std::function<verd
         break;
     } catch (const failure& error) {
       const auto* response = dynamic_cast<const error_answer*>(&error);
-      if (is_late() || c.server().password_refused() || c.server().certificate_refused() ||
+      if (is_late() || c.server().password_refused() || (c.server().certificate_refused() && !may_be_new) ||
           (response != nullptr && response->status < http_status::internal_server_error))
         throw;
       last.text = error.what();
@@ -92,14 +94,17 @@ void await_verdict(context& c, const std::string& wait, const std::function<verd
 void add_stop_commands(CLI::App& ha, context& c) {
   auto wait = std::make_shared<std::string>();
   auto member = std::make_shared<std::string>();
-  const auto add = [&](const char* name, const char* help, std::function<verdict()> ask) {
+  const auto add = [&](const char* name, const char* help, std::function<verdict()> ask,
+                       bool may_be_new = false) {
     auto* command = ha.add_subcommand(name, help);
     command->add_option("--wait", *wait, "wait up to this long for a yes, such as 10m");
-    command->callback([wait, ask = std::move(ask), &c] { await_verdict(c, *wait, ask); });
+    command->callback(
+        [wait, ask = std::move(ask), may_be_new, &c] { await_verdict(c, *wait, ask, may_be_new); });
     return command;
   };
-  add("ready", "exit 0 if the connected node serves and, if it is new, has its vote and all files",
-      [&c] { return ask_readiness(c); });
+  add(
+      "ready", "exit 0 if the connected node serves and, if it is new, has its vote and all files",
+      [&c] { return ask_readiness(c); }, true);
   for (auto* command : {add("ok-to-stop", "exit 0 if the others can serve everything while a member is down",
                             [member, &c] { return ask_permission(c, false, *member); }),
                         add("ok-to-destroy", "exit 0 if a member can be wiped now without risk to any data",
