@@ -185,6 +185,9 @@ def test_a_standby_with_diverged_writes(place, cli):
     for node in (new, old):
         assert "ha diverged" in refusal(cli, node, "ok-to-destroy", own_id(old))
         assert not probe(node, "ok-to-destroy", about=old)
+    for root, is_wrong in ((old.root, False), (new.root, False), (place.path / "mistyped", True), (old.root / "wal", True)):
+        code, _, err = cli.run(old, "ha", "diverged", "--base-root", str(root))
+        assert (code, "nothing was examined" in err) == (0, is_wrong), err
     shutil.rmtree(old.root / "diverged")
     for node in (new, old):
         permitted(cli, node, "ok-to-destroy", own_id(old))
@@ -192,3 +195,33 @@ def test_a_standby_with_diverged_writes(place, cli):
     new.kill()
     wait_for(lambda: b"does not reach an active node" in old.client().request("POST", "/api/v3/profiles", {"Name": "x"})[2], 30,
              "the refusal to say that the active node is gone")
+
+
+def test_an_observer_of_a_pair(place, cli):
+    active, standby = pair_tools.pair(place)
+    observer = place.node("observer", extra=pair_tools.options(active, ["--ha-observer"])).start(wait=False)
+    wait_for(lambda: pair_tools.follows(observer, active), 30, "the observer to follow")
+    for node in (active, observer):
+        wait_for(lambda n=node: own_id(observer) in peer_ids(n), 30, "the observer to be known")
+        permitted(cli, node, "ok-to-destroy", own_id(observer))
+
+    active.kill()
+    standby.kill()
+    for command in ("status", "doctor"):
+        text = wait_for(lambda c=command: "standby-no-active" in (out := cli.run(observer, c, "-F", "json")[1]) and out, 60, "the finding")
+        assert "promote a standby" in text and "system active" not in text, text
+
+
+def test_ready_waits_for_the_certificate_of_a_new_host(place, cli):
+    cluster = Cluster(place, count=2, extra=STEADY).start()
+    founder, new = cluster.nodes
+    cluster.found(founder)
+    trust = place.path / "cluster.crt"
+    trust.write_text(cli.run(founder, "system", "certs", "export")[1])
+    with subprocess.Popen([cli.binary, "ha", "ready", "--wait", "120s"], env=cli.variables(new) | {"RS_CA": str(trust)},
+                          stderr=subprocess.PIPE, text=True) as waiting:
+        first_line = waiting.stderr.readline()
+        assert first_line.startswith("waiting:") and "do not verify" in first_line, first_line
+        cluster.enroll(new)
+        errors = waiting.stderr.read()
+        assert waiting.wait() == 0, errors

@@ -249,6 +249,10 @@ void add_diverged_command(CLI::App& ha, context& c) {
                      "reapply the writes on the active node, except to objects changed there since");
   apply->needs(file);
   verb->callback([words, &c] {
+    if (std::error_code error; words->file.empty() && !std::filesystem::exists(words->root + "/ha-state.json", error) &&
+                               !std::filesystem::exists(words->root + "/diverged", error) && !error)
+      c.warnings()("nothing was examined, because " + words->root +
+                   " is not the base root of a node: run this on the node's host, and give --base-root");
     if (words->file.empty())
       return c.print(list_files(words->root));
     const auto text = read_diverged(words->file);
