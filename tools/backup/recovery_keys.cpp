@@ -258,8 +258,9 @@ void require_known_ca(const std::string& folder, const backup_record& record, co
     }
   }
   throw failure{"the API CA of " + folder + " is not in " + trusted +
-                ": it is the backup of another cluster, was made before the CA was replaced, or has no API CA, as "
-                "is usual for a pair. Name another backup or the trust file of that time, or omit --expect-ca to restore this one"};
+                ": it is the backup of another cluster, was made before the CA was replaced, or has no "
+                "API CA, as is usual for a pair. Name another backup or the trust file of that time, or omit "
+                "--expect-ca to restore this one"};
 }
 
 bool encrypts_secrets(const replay::state_snapshot& state) {
