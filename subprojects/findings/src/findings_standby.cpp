@@ -49,8 +49,8 @@ private:
     if (here || !active.empty())
       remedy += ", reapply the writes you need (holdfast ha diverged FILE --apply" +
                 (here ? "" : " -E " + util::shell_word(active)) +
-                "), and only when nothing in it is needed, delete each: rm FILE; after the last one, diverged/ and wal.diverged-* "
-                "in its base root only take up space";
+                "), and only when nothing in it is needed, delete each: rm FILE; diverged/ and wal.diverged-* "
+                "in its base root stay until you delete them";
     else
       remedy += "; once this node finds the active node, this remedy shows how to reapply them";
     add("log-diverged", severity::warning,
