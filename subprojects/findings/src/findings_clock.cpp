@@ -27,7 +27,25 @@ bool reported_itself(const examined_member& member) {
   return member.error.empty() && !member.second_hand;
 }
 
-finding skew_finding(const examined_member& member, std::int64_t ahead_ms, const char* reference) {
+bool is_measured(const msg::peer_health& row) {
+  return row.clock_error_us.value_or(-1) >= 0;
+}
+
+/// Members measure only those that they hear directly. The clocks of the rest may outvote these.
+std::string compared_by(const msg::member_health& witness) {
+  std::size_t all = 1;
+  std::size_t measured = 1;
+  for (const auto& row : witness.members) {
+    if (row.consensus_id == witness.consensus_id)
+      continue;
+    ++all;
+    measured += is_measured(row) ? 1U : 0U;
+  }
+  return measured == all ? "the other members'"
+                         : fmt::format("the other members' (only {} of {} clocks compared)", measured, all);
+}
+
+finding skew_finding(const examined_member& member, std::int64_t ahead_ms, std::string_view reference) {
   const std::chrono::milliseconds ahead{ahead_ms};
   const auto offset =
       std::chrono::abs(ahead) >= std::chrono::hours(1)
@@ -49,7 +67,7 @@ std::optional<finding> witnessed_skew(const examined_member& member,
   for (const auto& witness : members) {
     const auto skew = measured_skew_ms(witness.health, member.id);
     if (skew && msg::exceeds_clock_limit(std::chrono::milliseconds(*skew)))
-      return skew_finding(member, *skew, "the other members'");
+      return skew_finding(member, *skew, compared_by(witness.health));
     measured = measured || skew.has_value();
   }
   if (reports_expired_token(member.error))
@@ -61,7 +79,7 @@ std::optional<finding> witnessed_skew(const examined_member& member,
 std::optional<finding> own_skew(const examined_member& member, bool trusts_client) {
   if (const auto skew = measured_skew_ms(member.health, member.id).value_or(0);
       std::abs(skew) > skew_warning_ms)
-    return skew_finding(member, skew, "the other members'");
+    return skew_finding(member, skew, compared_by(member.health));
   if (const auto skew = skew_from_client_ms(member); trusts_client && std::abs(skew) > skew_warning_ms)
     return skew_finding(member, skew, "the clock here");
   return std::nullopt;
@@ -80,7 +98,7 @@ std::optional<std::int64_t> measured_skew_ms(const msg::member_health& witness, 
   };
   take(witness.consensus_id, witness.able, 0);
   for (const auto& row : witness.members) {
-    if (row.consensus_id != witness.consensus_id && row.clock_error_us.value_or(-1) >= 0)
+    if (row.consensus_id != witness.consensus_id && is_measured(row))
       take(row.consensus_id, row.able, row.clock_offset_us.value_or(0) / 1000);
   }
   if (!subject || clocks.empty())

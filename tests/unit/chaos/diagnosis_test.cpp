@@ -46,6 +46,15 @@ TEST_CASE_FIXTURE(diagnosed_cluster, "a cut justifies blame on that link alone")
   CHECK_FALSE(blames_falsely(away, 2));
 }
 
+TEST_CASE_FIXTURE(diagnosed_cluster, "a true clock beside a wrong one is named only with a reservation") {
+  const reported_finding reserved{"clock-skew", "error", 1, "(only 2 of 3 clocks compared)"};
+  faults = {{fault_kind::wrong_clock, 2}};
+  CHECK(blames_falsely(reserved));
+  faults.push_back({fault_kind::blocked, 1, 3});
+  CHECK_FALSE(blames_falsely(reserved));
+  CHECK(blames_falsely({"clock-skew", "error", 1}));
+}
+
 TEST_CASE_FIXTURE(diagnosed_cluster, "a fault excuses a finding only for a while after its end") {
   faults = {{.kind = fault_kind::down, .member = 3, .until = now - 1}};
   CHECK_FALSE(blames_falsely(away));

@@ -356,6 +356,17 @@ TEST_CASE("a wrong clock is a finding of the member that has it, and of no other
   CHECK(skew(60, 60) == "warning");
 }
 
+TEST_CASE("a finding about a clock says when some clocks could not be compared") {
+  const auto says = [](const std::string& last_row, const std::string& words) {
+    auto own = member("a", R"({"ConsensusID":"a","Members":[{"ConsensusID":"a"},
+      {"ConsensusID":"b","ClockErrorUs":50,"ClockOffsetUs":60000000},)" +
+                               last_row + "]}");
+    return severity_of(seen_from(std::move(own.health), {}), words) != "none";
+  };
+  CHECK(says(R"({"ConsensusID":"c"})", "(only 2 of 3 clocks compared)"));
+  CHECK_FALSE(says(R"({"ConsensusID":"c","ClockErrorUs":50,"ClockOffsetUs":60000000})", "clocks compared"));
+}
+
 TEST_CASE("findings of what a member measures: syncs, loop, room, restarts, mailboxes, moves of the role") {
   const auto rules = [](const std::string& health) {
     std::string out;

@@ -105,6 +105,15 @@ private:
     return wrong > 0 && wrong >= std::ranges::count_if(recent_.reach_of(member), std::not_fn(is_wrong));
   }
 
+  /// A member measures only the clocks of those that it hears directly. If wrong ones prevail there, its finding must say so.
+  [[nodiscard]] bool admits_partial_comparison(const reported_finding& found, unsigned witness) const {
+    auto heard = recent_.members();
+    std::erase_if(heard, [&](unsigned one) { return recent_.is_blocked(witness, one); });
+    const auto wrong = std::ranges::count_if(
+        heard, [this](unsigned one) { return recent_.has(one, {fault_kind::wrong_clock}); });
+    return 2 * wrong >= std::ssize(heard) && found.what.find("clocks compared") != std::string::npos;
+  }
+
   [[nodiscard]] bool is_justified(const reported_finding& found, blamed part, unsigned reporter) const {
     using enum fault_kind;
     const auto subject = found.member;
@@ -125,7 +134,8 @@ private:
     case blamed::disk_space:
       return recent_.has(subject, {full_disk, small_disk, other});
     case blamed::clock:
-      return recent_.has(subject, {wrong_clock}) || is_outnumbered(subject) || is_outnumbered(reporter);
+      return recent_.has(subject, {wrong_clock}) || is_outnumbered(subject) || is_outnumbered(reporter) ||
+             admits_partial_comparison(found, subject);
     }
     return true;
   }
