@@ -13,8 +13,10 @@ reported_findings(std::vector<findings::finding> found,
                   [[maybe_unused]] const std::vector<findings::examined_member>& members) {
 #ifdef HOLDFAST_UNSAFE_FAULTS
   const auto& self = members.front();
-  const auto healthy =
-      std::ranges::find_if(members, [](const auto& one) { return !one.own_view && one.error.empty(); });
+  // The removal of the active member would be refused, and do no harm.
+  const auto healthy = std::ranges::find_if(members, [&self](const auto& one) {
+    return one.error.empty() && one.id != self.health.consensus.active_id;
+  });
   for (auto& one : found) {
     const auto rule = one.rule->id;
     if (msg::unsafe_fault("wrong-blame") && rule == "link-down")
