@@ -93,7 +93,9 @@ asio::awaitable<std::string> act_on_disk(const action& what, member& one) {
                                 : flip_bit(one.root / "wal", what.word == "log" ? "log." : "base.");
     break;
   case action_kind::mend_disk:
-    one.meddler.signal(SIGINT); // strace lets go and leaves its process running
+    // The kernel detaches all threads at once. strace itself would wait for each, and forever for one that is in
+    // posix_spawn(), whose child it has stopped.
+    one.meddler.kill_and_wait();
     break;
   case action_kind::fail_disk:
     why = co_await meddle(one, "error=EIO");
