@@ -237,6 +237,7 @@ def test_returns_with_entries_that_wait_for_room(unequal):
 @pytest.mark.heavy
 def test_says_that_deletions_fail_too(unequal):
     first, second, small = unequal.nodes
+    fill(small.root)  # or it may stop so late that it catches up in its reserve once a majority needs it
     overfill(unequal)
     fill(small.root)
     second.kill()
