@@ -71,6 +71,7 @@ std::vector<log_entry> log_ring::after(std::uint64_t seq, std::size_t most) cons
 }
 
 void log_ring::notify(std::function<void(const log_entry&)> callback) {
+  const std::lock_guard no_call_runs(mutex_); // the caller may then destroy what the old callback refers to
   const std::lock_guard lock(guard_);
   callback_ = std::move(callback);
 }

@@ -6,6 +6,9 @@
 
 #include <spdlog/logger.h>
 
+#include <future>
+#include <thread>
+
 using namespace holdfast::api;
 using namespace holdfast::api::test;
 
@@ -180,6 +183,23 @@ TEST_CASE("contract 6: log lines are kept and watched") {
   REQUIRE(doc.Size() == 3);
   CHECK(json::text_at(doc[0], "Message") == "line 2 wit");
   CHECK(json::text_at(doc[2], "Level") == "warn");
+}
+
+TEST_CASE("a callback for log lines has returned before it is replaced") {
+  auto ring = std::make_shared<log_ring>();
+  spdlog::logger logger("api", ring);
+  std::promise<void> entered;
+  const auto has_entered = entered.get_future();
+  std::atomic<bool> returned{false};
+  ring->notify([&](const log_entry&) {
+    entered.set_value();
+    std::this_thread::sleep_for(std::chrono::milliseconds(200));
+    returned = true;
+  });
+  const std::jthread other([&logger] { logger.warn("a line"); });
+  has_entered.wait();
+  ring->notify({});
+  CHECK(returned);
 }
 
 TEST_CASE("contract 3.7: a long poll holds until the object changes") {
