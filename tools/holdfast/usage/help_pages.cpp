@@ -134,8 +134,16 @@ public:
   explicit help_formatter(bool shows_all) : shows_all_(shows_all) {}
 
   std::string make_help(const CLI::App* page, std::string name, CLI::AppFormatMode mode) const override {
-    if (page->get_parent() != nullptr)
-      return Formatter::make_help(page, std::move(name), mode) + where_to_read_on(*page);
+    if (page->get_parent() != nullptr) {
+      auto text = Formatter::make_help(page, std::move(name), mode);
+      // CLI11 2.1 puts an empty line before the footer, and 2.4 leaves that to make_footer().
+      if (const auto footer = make_footer(page); !footer.empty()) {
+        const auto at = text.rfind(footer);
+        if (at != std::string::npos && !text.substr(0, at).ends_with("\n\n"))
+          text.insert(at, "\n");
+      }
+      return text + where_to_read_on(*page);
+    }
     return make_description(page) + make_usage(page, std::move(name)) + commands(*page) + object_types() +
            "\n" + make_footer(page) + options(*page, "Options") +
            (shows_all_ ? options(*page, rare_options) + rare_subcommands(*page) : where_to_read_on(*page));
