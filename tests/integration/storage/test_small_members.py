@@ -274,6 +274,7 @@ def test_inherited_data(place):
     for number in range(14):
         equal(put_key(first.client(), f"k{number}", bytes(900_000)), 200)
     cluster.found(first)
+    wait_for((first.root / "inherited-data").exists, 10, "the size of the first start to be saved")
     first.terminate()
     (first.root / "inherited-data").unlink()
     first.wrapper = joiner.wrapper = system_container(place, 64 + 3 * 17)
