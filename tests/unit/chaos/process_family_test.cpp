@@ -3,7 +3,10 @@
 #include <doctest/doctest.h>
 
 #include <cstdlib>
+#include <fcntl.h>
 #include <fstream>
+#include <sys/wait.h>
+#include <unistd.h>
 
 using namespace holdfast::chaos;
 
@@ -51,4 +54,22 @@ TEST_CASE("the family of a daemon is its keeper and the keeper's guard, and nobo
   CHECK(found[1].pid == 11);
   CHECK(found[2].pid == 9);
   CHECK(family_of(30, proc.path).empty());
+}
+
+TEST_CASE("a process that ends between the opening and the reading of its file is left out") {
+  const pid_t child = ::fork();
+  REQUIRE(child >= 0);
+  if (child == 0)
+    ::_exit(0);
+  const int opened = ::open(("/proc/" + std::to_string(child) + "/stat").c_str(), O_RDONLY | O_CLOEXEC);
+  REQUIRE(opened >= 0);
+  REQUIRE(::waitpid(child, nullptr, 0) == child);
+  const made_up_proc proc;
+  proc.add("10", "10 (holdfastd) S 1 10");
+  std::filesystem::create_directory(proc.path / "11");
+  // The link can still be opened, and a read fails with ESRCH.
+  std::filesystem::create_symlink("/proc/self/fd/" + std::to_string(opened), proc.path / "11/stat");
+  CHECK_FALSE(find_process(11, proc.path));
+  CHECK(family_of(10, proc.path).size() == 1);
+  ::close(opened);
 }

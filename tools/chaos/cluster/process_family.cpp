@@ -1,7 +1,8 @@
 #include "tools/chaos/cluster/process_family.hpp"
 
+#include "util/text_input.hpp"
+
 #include <algorithm>
-#include <fstream>
 #include <iterator>
 #include <sstream>
 
@@ -23,8 +24,11 @@ std::optional<process_entry> parse_process(std::string_view stat) {
 }
 
 std::optional<process_entry> find_process(pid_t pid, const std::filesystem::path& proc) {
-  std::ifstream file(proc / std::to_string(pid) / "stat");
-  return parse_process(std::string{std::istreambuf_iterator<char>(file), {}});
+  try {
+    return parse_process(util::read_file(proc / std::to_string(pid) / "stat"));
+  } catch (const util::input_error&) { // the process can also end after the file was opened
+    return std::nullopt;
+  }
 }
 
 std::vector<process_entry> family_of(pid_t head, const std::filesystem::path& proc) {
