@@ -1,10 +1,10 @@
 #include "tools/client/node_memory.hpp"
 
 #include "net/http/http_target.hpp"
+#include "util/text_input.hpp"
 
 #include <cstdio>
 #include <fcntl.h>
-#include <fstream>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -37,8 +37,11 @@ std::string node_memory::path_of(const std::string& endpoint) const {
 known_node node_memory::load(const std::string& endpoint) const {
   if (folder_.empty())
     return {};
-  std::ifstream file{path_of(endpoint)};
-  return parse_known_node({std::istreambuf_iterator<char>{file}, {}});
+  try {
+    return parse_known_node(util::read_file(path_of(endpoint)));
+  } catch (const util::input_error&) {
+    return {};
+  }
 }
 
 void node_memory::save(const std::string& endpoint, const known_node& node) const {

@@ -6,8 +6,9 @@
 #include "util/values.hpp"
 
 #include <algorithm>
-#include <fstream>
+#include <limits>
 #include <sstream>
+#include <unistd.h>
 
 namespace holdfast::cli {
 
@@ -157,9 +158,8 @@ settings load_settings(const environment& env) {
   apply(s, env);
   if (!home.empty()) {
     const std::string path = home + "/.drpclirc";
-    if (std::ifstream file{path}; file) {
-      const std::string text{std::istreambuf_iterator<char>{file}, {}};
-      const auto rc = parse_rc(text, path);
+    if (::access(path.c_str(), R_OK) == 0) {
+      const auto rc = parse_rc(util::read_file(path, std::numeric_limits<std::size_t>::max()), path);
       apply(s, [&rc](const char* name) {
         const auto found = rc.find(name);
         return found == rc.end() ? std::string{} : found->second;

@@ -175,6 +175,9 @@ def test_settings(place, holdfast):
     equal(operator.ok(node, "profiles", "list", "-J", "Name"), "global\n")
     equal(operator.ok(node, "journal", "--json", "--since", "2999-01-31 12:00:00"), "")
     operator.ok(node, "journal", "--since", "00:00")
+    (place.path / ".drpclirc").unlink()
+    (place.path / ".drpclirc").mkdir()  # as a container runtime does for a mount whose source is missing
+    operator.fails(node, "profiles", "list", saying=".drpclirc: Is a directory")
 
 
 def test_packs(place, holdfast):
