@@ -1,10 +1,13 @@
 #include "tools/chaos/faults/disk_faults.hpp"
 
 #include "tools/chaos/faults/file_faults.hpp"
+#include "util/unique_fd.hpp"
 
 #include <csignal>
+#include <fcntl.h>
 #include <filesystem>
 #include <fstream>
+#include <unistd.h>
 #include <utility>
 
 namespace holdfast::chaos {
@@ -37,7 +40,18 @@ std::string flip_bit(const fs::path& folder, const std::string& prefix) {
   return file.flush() ? "" : "cannot write " + newest.string();
 }
 
+/// Takes most of the space in one call. Writing it all can take a second, in which the member sees a disk
+/// that is too full for files but not for the log, and leaves by another rule.
+void reserve_free_space(const fs::path& ballast) {
+  constexpr std::uintmax_t margin = 1 << 20; // bytes that the member may write meanwhile
+  const net::unique_fd file(::open(ballast.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
+  // After a failure, the caller writes that much more.
+  if (const auto free = fs::space(ballast.parent_path()).available; free > margin)
+    ::posix_fallocate(file.get(), ::lseek(file.get(), 0, SEEK_END), static_cast<off_t>(free - margin));
+}
+
 std::string fill(const fs::path& ballast) {
+  reserve_free_space(ballast);
   std::ofstream file(ballast, std::ios::binary | std::ios::app);
   const std::string piece(64 * 1024, 'x');
   while (file.write(piece.data(), static_cast<std::streamsize>(piece.size())).flush()) {
