@@ -11,9 +11,11 @@ boost::asio::awaitable<decision> node_state::await_decision(need wanted) const {
   using namespace std::chrono_literals;
   const auto deadline = runtime::clock::now() + 4s; // etcdctl gives up after 5 s, and should learn why
   const runtime::waiting_for waiting("the store to catch up", "replay");
+  // NOLINTBEGIN(clang-analyzer-core.CallAndMessage): the analyzer does not model coroutine promises
   for (auto pause = 2ms; decide(wanted) == decision::wait && runtime::clock::now() < deadline;
        pause = std::min(2 * pause, 100ms))
     co_await runtime::sleep_for(pause);
+  // NOLINTEND(clang-analyzer-core.CallAndMessage)
   co_return decide(wanted);
 }
 
