@@ -69,7 +69,8 @@ struct request_context {
   void require(std::string_view scope, std::string_view action, std::string_view specific) const;
   [[nodiscard]] bool rights_changed() const;
   /// Call it after waiting for the client or for an event. When rights changed meanwhile, it authenticates
-  /// the asker and checks his right again, and throws the refusal. `who` is then another identity.
+  /// the asker and checks his right again, and throws the refusal. `who` is then another identity, and
+  /// pointers to the earlier one are invalid. Reading the body calls it.
   boost::asio::awaitable<void> still_admitted();
   /// The body of a request that must be JSON: refuses another Content-Type (400) and a longer body (413) by
   /// api_error. An empty body is returned empty.

@@ -55,11 +55,13 @@ awaitable<http_response> get_content(request_context& ctx) {
   co_return response;
 }
 
-content_request request_of(request_context& ctx) {
+/// Takes the body because reading it can replace `ctx.who`, to which the request points.
+content_request request_of(request_context& ctx, std::string body) {
   ctx.most_changes = msg::transaction_limits{}.operations; // a pack cannot be changed in steps
   content_request out;
   out.name = ctx.param("name");
   out.method = ctx.head().method_name;
+  out.body = std::move(body);
   out.asker = ctx.who.get();
   out.now = ctx.shared.now();
   out.check = [&ctx](std::string_view prefix, std::string_view action, std::string_view key) {
@@ -69,18 +71,18 @@ content_request request_of(request_context& ctx) {
 }
 
 awaitable<http_response> put_content(request_context& ctx) {
-  auto request = request_of(ctx);
+  auto body = co_await ctx.json_body();
+  auto request = request_of(ctx, std::move(body));
   request.replace_writable = ctx.query_flag("replaceWritable");
   request.strict = ctx.query_flag("strict");
   request.features = claimed_features();
-  request.body = co_await ctx.json_body();
   planner plan = [&request](const msg::view_ptr& view) { return plan_content_put(view, request); };
   auto answer = co_await run_write(ctx, std::move(plan));
   co_return answer;
 }
 
 awaitable<http_response> delete_content(request_context& ctx) {
-  const auto request = request_of(ctx);
+  const auto request = request_of(ctx, {});
   planner plan = [&request](const msg::view_ptr& view) { return plan_content_delete(view, request); };
   auto answer = co_await run_write(ctx, std::move(plan));
   co_return answer;
