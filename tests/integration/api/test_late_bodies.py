@@ -33,7 +33,8 @@ def send_across_change(node, method, path, document, claims):
     """Returns the status. The body is sent once the server has asked for it and the writer's role has these claims."""
     body, admin = json.dumps(document).encode(), node.client()
     admin.call("PUT", "roles/writer", {"Name": "writer", "Claims": [ALL]})
-    with client_context().wrap_socket(socket.create_connection((node.address, node.api_port), DEADLINE)) as tls, tls.makefile("rb") as lines:
+    tls = client_context().wrap_socket(socket.create_connection((node.address, node.api_port), DEADLINE))
+    with tls, tls.makefile("rb") as lines:
         tls.sendall((f"{method} /api/v3/{path} HTTP/1.1\r\nHost: x\r\nAuthorization: {LOGIN}\r\nExpect: 100-continue\r\n"
                      f"Content-Type: application/json\r\nContent-Length: {len(body)}\r\n\r\n").encode())
         equal((lines.readline(), lines.readline()), (b"HTTP/1.1 100 Continue\r\n", b"\r\n"))
