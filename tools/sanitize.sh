@@ -28,11 +28,19 @@ export ASAN_OPTIONS=log_path=$reports/report:detect_leaks=1:quarantine_size_mb=6
 # Each report has its file and line. A stack trace stalls the daemon long enough to cause a failover.
 export UBSAN_OPTIONS=log_path=$reports/report:${UBSAN_OPTIONS:-print_stacktrace=0}
 export MESON_TESTTHREADS=${MESON_TESTTHREADS:-$(($(nproc) < 4 ? 2 * $(nproc) : 8))}
-log=$build/meson-logs/testlog.json
-rm -f "$log"
+logs=("$build"/meson-logs/{testlog,realtime}.json)
+rm -f "${logs[@]}"
 status=0
-meson test -C "$build" --no-rebuild --print-errorlogs --no-suite soak "${suites[@]/#/--suite=}" "${@:3}" || status=1
-python3 tools/test_summary.py "$log" || status=1
+run=(meson test -C "$build" --no-rebuild --print-errorlogs --no-suite soak)
+if [ "$1" = daemon ] && [ $# -le 2 ]; then
+  "${run[@]}" --suite integration --no-suite realtime || status=1
+  # Instrumented clusters keep up with the clients of these tests only if they have the host to themselves.
+  MESON_TESTTHREADS=1 "${run[@]}" --suite realtime --no-suite chaos --logbase realtime || status=1
+else
+  unset 'logs[1]'
+  "${run[@]}" "${suites[@]/#/--suite=}" "${@:3}" || status=1
+fi
+python3 tools/test_summary.py "${logs[@]}" || status=1
 if ! rmdir "$reports" 2>/dev/null; then
   grep -hE 'ERROR|runtime error|SUMMARY' "$reports"/* | sort | uniq -c >&2 || true
   echo "sanitize.sh: the sanitizers found errors; the reports are in $reports" >&2
