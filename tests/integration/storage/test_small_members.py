@@ -9,7 +9,7 @@ import pytest
 from cluster_harness import STEADY, Cluster
 from cluster_tools import expect, quietly
 from etcd_tools import Grpc, etcd_options, prefix
-from harness import wait_for
+from harness import is_sanitized, skip, wait_for
 from host_tools import fill, findings, mounted
 from input_tools import contains, equal
 from pair_tools import options, start_pair
@@ -247,6 +247,8 @@ def test_says_that_deletions_fail_too(unequal):
 @pytest.mark.heavy
 def test_returns_with_little_memory(place, stack):
     """The data outgrows the small member's real memory."""
+    if is_sanitized(place.daemon):
+        skip("a sanitizer's own memory exceeds the limit")
     cluster = unformed(place, "--etcd-quota", "1GiB", "--log-limit", "1GiB")
     small = cluster.nodes[2]
     small.wrapper = small_host(160)
